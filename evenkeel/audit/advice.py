@@ -31,16 +31,22 @@ class FindingClassifier:
     def __init__(
         self, matrix: Matrix | None = None, *, confined: bool = False, best_effort: Collection[str] = ()
     ) -> None:
-        """Set `confined` if only one namespace was read: unknown zones and capacity then say nothing about a
-        workload. `best_effort` are the tiers whose services need not survive anything.
+        """Work out from the failure matrix which findings would explain an outage, and how severe that outage is.
+
+        Only the first cause of a cell that exceeds its limit counts. Its severity is high if the service is certain to
+        be out or stuck, and medium otherwise. A cause of several cells gets the highest of their severities.
+
+        Set `confined` if only one namespace was read: unknown zones and capacity then say nothing about a workload.
+        `best_effort` are the tiers whose services need not survive anything.
         """
         rows = matrix.rows if matrix is not None else []
         self.has_matrix = bool(rows) or (matrix is not None and matrix.has_no_workload)
         self.severity_by_cause: dict[tuple[str, str], str] = {}  # severity, by control and object
         for cell in (cell for row in rows for cell in row.cells if cell.causes and cell.exceeds_limit):
             severity = HIGH if cell.effect in (Effect.OUT, Effect.STUCK) and not cell.possible else MEDIUM
-            for control in (*cell.causes[0].controls, MATRIX_CONTROL):  # the primary cause
-                for key in ((control, cell.causes[0].object), (control, ANY_OBJECT)):
+            primary_cause = cell.causes[0]
+            for control in (*primary_cause.controls, MATRIX_CONTROL):
+                for key in ((control, primary_cause.object), (control, ANY_OBJECT)):
                     if self.severity_by_cause.get(key) != HIGH:
                         self.severity_by_cause[key] = severity
         self.unknown_impact = {name for row in rows if _impact_is_unknown(row, confined) for name in row.workloads}

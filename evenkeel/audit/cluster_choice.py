@@ -68,6 +68,8 @@ def _check_option(config: pytest.Config, name: str, foreign: str, value: object,
     """Raise `pytest.UsageError` if the `value` of a `foreign` option contradicts Evenkeel's option `name`.
 
     The foreign option belongs to the project or to another plugin. `given` is false if `value` is only its default.
+    A default counts only if it selects the target (a cluster or a namespace) of a run that may disrupt it. Nothing is
+    raised if the user has also given Evenkeel's option under its full name.
     """
     is_target = name in _TARGET_NAMES
     default_counts = is_target and config.getoption("evenkeel_allow_disruption") and foreign not in _UNUSED_DEFAULTS

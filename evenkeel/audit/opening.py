@@ -253,7 +253,12 @@ def read_policy(options: InputOptions, facts: Mapping[str, Any]) -> Profile:
 
 
 def _read_waivers(opened: Input) -> Waivers:
-    """Return the waivers of the policy and of the cluster's provider, with the baseline of the environment."""
+    """Return the waivers of the policy and of the cluster's provider, with the baseline of the environment.
+
+    The baseline is the file of failures that are accepted for now. Its findings and outages are left out if it does not
+    apply to this environment (`has_debt` is false). If a change is under review, only the waiver annotations that its
+    base revision already has are approved.
+    """
     profile, environment, provider = opened.profile, opened.environment, opened.options.provider
     provider_file = None if provider == NO_CLUSTER else clusters.provider(provider).waivers
     with _as_input_error(ProfileError):

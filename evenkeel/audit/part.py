@@ -84,17 +84,21 @@ class Narrowing:
 
         An object without an owner belongs to the services that it affects. If none is known, it belongs to everyone
         who has objects in its namespace. A subject that is no object belongs to every part, unless `is_platform` says
-        that it is about the cluster itself.
+        that it is about the cluster itself. It then belongs only to a part that selects the objects without an owner,
+        in all namespaces.
         """
+        selects_unowned = "" in self._owners
         if reference not in self._objects and not _namespace(reference):
-            return not is_platform or (not self.part.namespace and "" in self._owners)
+            return not is_platform or (not self.part.namespace and selects_unowned)
         if self.part.namespace and not self._is_in_namespace(reference):
             return False
-        if not self._owners or self._owner(reference):
-            return not self._owners or self._owner(reference) in self._owners
+        if not self._owners:  # the part is not narrowed by owner
+            return True
+        if owner := self._owner(reference):
+            return owner in self._owners
         if rows := self._rows_by_object.get(reference):
             return any(map(self.has_row, rows))
-        return "" in self._owners or (not is_platform and _namespace(reference) in self._with_own_objects - {""})
+        return selects_unowned or (not is_platform and _namespace(reference) in self._with_own_objects - {""})
 
     def has_gap(self, gap: CoverageGap) -> bool:
         """Return whether unread input may hold objects of the part. Only its namespaces can rule that out."""

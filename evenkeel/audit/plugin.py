@@ -136,7 +136,10 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Keep the controls selected by `--controls` and `--set`, and sort the tests into execution order.
+    """Keep the controls that the options select, and sort the tests into execution order.
+
+    With `--controls`, only the matching controls run, and no other tests. A control outside the standard set runs only
+    with `--complete`, or if `--controls` or `-k` names its id.
 
     Raises:
         pytest.UsageError: The selection or a waiver names an unknown control, there is nothing to audit, or the

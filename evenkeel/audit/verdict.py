@@ -104,11 +104,21 @@ def compute_outcome(
 ) -> ControlOutcome:
     """Return the outcome of a control from its findings and from the `error` that ended its function, if any.
 
-    An open finding gives `fail`. An error, unreadable input or an undecodable object gives `unknown`, never `pass`. A
-    control that checked no object is `not-applicable`. With `narrowing`, only the objects of its part count.
+    An unexpected error, or input that the control could not read, gives `unknown` at once. A failed assertion counts as
+    a finding. Otherwise the verdict is the first of these that applies:
+
+    1. `fail`: A finding is open, which means that it is neither advice nor waived.
+    2. `unknown`: Something could not be checked, or an object could not be decoded.
+    3. `advice`: A finding is not waived.
+    4. `waived`: There are findings, and all are waived.
+    5. `not-applicable`: The control checked no object.
+    6. `pass`.
+
+    A finding about a missing object becomes a doubt, which gives `unknown`, if unread input could hold that object.
+    With `narrowing`, only the objects that `--owner` or `--namespace` select count.
     """
 
-    def is_other(reference: str) -> bool:
+    def is_outside_part(reference: str) -> bool:
         # The matrix has only the rows of the part, but their causes may be the objects of others.
         if narrowing is None or control.id == MATRIX_CONTROL:
             return False
@@ -116,13 +126,17 @@ def compute_outcome(
 
     collected = expect or Expect()
     if narrowing is not None:
-        collected.forget(is_other)
+        collected.forget(is_outside_part)
     findings = []
     unknown_reasons = list(collected.unknown_reasons)
     doubts = [Doubt(object=collected.unknown_subjects[reason], message=reason.text) for reason in unknown_reasons]
     for finding in collected.findings:
-        if snapshot is not None and not is_other(finding.object) and (part := _unread_source(finding, snapshot)):
-            doubt = f"unless that is in {redact.text(part)}, which was not rendered or read"
+        if (
+            snapshot is not None
+            and not is_outside_part(finding.object)
+            and (source := _unread_source(finding, snapshot))
+        ):
+            doubt = f"unless that is in {redact.text(source)}, which was not rendered or read"
             unknown_reasons.append(Reason(ReasonCode.UNREADABLE, f"{finding.object}: {finding.message}, {doubt}"))
             doubts.append(Doubt(object=finding.object, message=unknown_reasons[-1].text, unless_unread=finding.broken))
         else:
@@ -156,21 +170,21 @@ def compute_outcome(
     for finding in findings:
         finding.severity = classifier.severity(control, finding) if classifier is not None else ""
         finding.waiver = finding.waiver or waivers.accept(control.id, finding, counts=finding.severity != ADVICE)
-    outside_part = [finding for finding in findings if is_other(finding.object)]
-    findings = [finding for finding in findings if not is_other(finding.object)]
+    outside_part = [finding for finding in findings if is_outside_part(finding.object)]
+    findings = [finding for finding in findings if not is_outside_part(finding.object)]
     outcome = ControlOutcome(
         control, "pass", "; ".join(collected.notes), findings, checked_counts=aborted.checked_counts
     )
     outcome.outside_part, outcome.doubts = outside_part, doubts
-    unread = snapshot.decode_problems() if snapshot is not None else []
+    undecodable = snapshot.decode_problems() if snapshot is not None else []
     if outcome.open_findings:
         outcome.verdict = "fail"
         if isinstance(error, AssertionError) and not error_text and len(outcome.open_findings) > 1:
             # A bare assertion says less than the measurements that were reported before it.
             outcome.findings = [finding for finding in findings if finding.object != control.title]
-    elif unknown_reasons or unread:
+    elif unknown_reasons or undecodable:
         outcome.verdict = "unknown"
-        unknown_reasons += [Reason(ReasonCode.UNREADABLE, redact.text(str(item))) for item in unread]
+        unknown_reasons += [Reason(ReasonCode.UNREADABLE, redact.text(str(item))) for item in undecodable]
         outcome.reason = "; ".join(map(str, unknown_reasons))
         codes = {reason.code for reason in unknown_reasons}
         outcome.reason_code = codes.pop() if len(codes) == 1 else ReasonCode.NONE

@@ -79,7 +79,9 @@ class MatrixAudit:
     def other_verdict(self, violation: Violation) -> Verdict | None:
         """Return the verdict that another control or a fault already gives to the cause of this violation.
 
-        The result is `fail`, `waived`, or None if nothing else reports the cause.
+        The result is `fail`, `waived`, or None if nothing else reports the cause. The verdict of a fault that measured
+        the cells comes first. Otherwise the findings about the cause decide: `waived` if all are waived, and `fail` if
+        an open one is reported, which it is not if `--owner` or `--namespace` leaves it out.
         """
         if violation.fault_verdict in (Verdict.FAIL, Verdict.WAIVED):
             return violation.fault_verdict

@@ -122,8 +122,9 @@ def _limited_services(history: AnyHistory) -> Iterator[ServiceNames | None]:
 def replay(run: Run, directory: Path, policy_file: Path | None = None) -> Run:
     """Judge the run that is saved in `directory` again, by `policy_file` or else by the run's own policy.
 
-    The result has new experiments, load tests and weaknesses. Anything that the histories can't decide is `unknown`.
-    The controls, the matrix and the summary stay as they were saved.
+    A history is the file with the saved measurements of a fault. The result has new experiments, load tests and
+    weaknesses. Anything that the histories can't decide is `unknown`. The controls, the matrix and the summary stay as
+    they were saved.
 
     Raises:
         HistoryError: A history is missing or damaged.
@@ -133,19 +134,20 @@ def replay(run: Run, directory: Path, policy_file: Path | None = None) -> Run:
     results: list[Result] = []
     findings = Findings()
     plan = run.plan
-    # All results of an observation share one history, which is judged once, when its last result is reached.
+    # All results of `prove --during` share one history. It is judged once, at the last of them, named `REMAINDER`.
     shared = {saved.history for saved in run.experiments if saved.name == REMAINDER}
     for saved in run.experiments:
         if not saved.history:
             unknown = Result(name=saved.name, fault=saved.fault, verdict=UNKNOWN, reason=_no_history(saved))
-            results.append(saved if saved.injected is None and saved.verdict != PASS else unknown)
+            has_nothing_to_judge = saved.injected is None and saved.verdict != PASS  # for example, it was refused
+            results.append(saved if has_nothing_to_judge else unknown)
         elif saved.name == REMAINDER or saved.history not in shared:
             with _opened(saved, directory, policy) as (history, limits):
-                if isinstance(history, History):
+                if isinstance(history, History):  # a single fault, such as that of a test
                     results.append(_judge_block(saved, history, limits))
-                elif isinstance(history, Observation):
+                elif isinstance(history, Observation):  # a run of `prove --during`
                     results += disruptions.results(history.with_policy(limits))
-                elif isinstance(history, FaultHistory):
+                elif isinstance(history, FaultHistory):  # a fault that `prove` has planned
                     step = history if policy is None else history.with_policy(limits, today())
                     findings.add(step.application, step.fault, *step.judged(limits))
                     findings.suspect(step.application, step.late)

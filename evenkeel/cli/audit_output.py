@@ -27,7 +27,9 @@ MAX_ERRORS = 4
 def print_results(results: Sequence[AuditResult], output: str, *, advice: bool = False, show_all: bool = False) -> None:
     """Print the runs, one per environment, on standard output.
 
-    As JSON, they are combined into one run.
+    As JSON, they are combined into one run. The annotations for GitHub and GitLab cover only the environments that
+    gate, which are those whose failures fail the audit. Standard error says if none gates, or if the text has nothing
+    to show because nothing was evaluated in them.
     """
     runs = [result.run for result in results if result.run is not None]
     if not runs:
@@ -59,7 +61,10 @@ def print_errors(results: Sequence[AuditResult], *, show_all: bool = False) -> N
 
 
 def print_init_hint(environments: Sequence[Environment], results: Sequence[AuditResult]) -> None:
-    """Name the failing environments that `evenkeel init` would leave out, unless the user has decided already."""
+    """Print the failing environments that `evenkeel init` would make report-only, so that they fail no audit.
+
+    Nothing is printed if there is a policy already, or if no environment has an evaluated service.
+    """
     has_policy = any(result.run is not None and result.run.profile.policy for result in results)
     runs = [result.run for result in results if result.run is not None]
     evaluated = [run.cluster.environment for run in runs if run.matrix and run.matrix.has_evaluated_service]

@@ -73,7 +73,11 @@ def compare(
     run_dir: Path | None = None,
     suites: Sequence[Path] = (),
 ) -> BaseComparison:
-    """Audit the paths as they are and as they were. Both audits use the base's policy, baseline and suites.
+    """Audit the paths in the work tree and in the merge base with `base`, and return the differences by environment.
+
+    Both audits use the base's policy, baseline and suites, so that a change can't relax its own check. Each current
+    environment is compared with the one in the base that it continues. The result also covers the environments that
+    were removed or not touched. Environments are either declared in the base's policy (`is_declared`) or discovered.
 
     Raises:
         SourceError: The paths are not in one checkout, or a declared source does not exist.
@@ -114,6 +118,7 @@ def compare(
                     name=None, base_name=old_environment.name, differences=lost, gates=old_environment.gates
                 )
             )
+        # If the change gives an environment other sources, its deployment may still use the old ones. Audit those too.
         for former in both.former:
             before = old_audits.get(former.before.name)
             if before is None or before.environment is not former.before:
@@ -125,6 +130,7 @@ def compare(
             if both.is_declared
             else unchecked.unused_components(tree, paths, both.current)
         )
+        # These differences belong to no single environment.
         shared = [
             *both.source_changes,
             *change.unread_files(paths, both.earlier),

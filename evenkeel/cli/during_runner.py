@@ -143,8 +143,9 @@ def _run_until_settled(clients: ObservingClients, command: str, signals: Sequenc
 def run_command(command: str, signals: Sequence[int], stdout: IO[str] | None = None) -> Check:
     """Run `command` in a shell with this process's terminal, and return how it ended.
 
-    It is never killed, because an upgrade that is cut off is worse than a late report. The terminal sends Ctrl-C to it
-    too, and SIGTERM is passed on. After a second signal it is left running.
+    It is never killed, because an upgrade that is cut off is worse than a late report. `signals` is a list that grows
+    as this process receives signals. The terminal sends Ctrl-C to the command too, and SIGTERM is passed on. After a
+    second signal, the command is left running.
     """
     try:
         process = subprocess.Popen(command, shell=True, stdout=stdout)  # noqa: S602 - the user's own command line
@@ -201,7 +202,11 @@ def exit_status(experiments: Sequence[Result], *, interrupted: bool) -> tuple[in
 
 
 def summary(run: model.Run, disruptions: int) -> Iterator[str]:
-    """Yield the lines on each outage with its cause, on the measured cells, and on what was not observed."""
+    """Yield the lines on each outage with its cause, on the measured cells, and on what was not observed.
+
+    The last experiment of the run is the remainder. It spans the whole observation, and has the outages that no
+    disruption explains.
+    """
     remainder = run.experiments[-1]
     length = wording.duration(wording.elapsed(remainder.started, remainder.finished))
     yield from ("", f"Observed for {length}, and saw {wording.count(disruptions, 'disruption')}.")

@@ -220,6 +220,7 @@ class Preview:
             yield f"After the faults, your tests in {join_truncated(list(map(str, self.suites)))} run."
 
     def _omissions(self) -> Iterator[str]:
+        """Yield a line for each part of the manifests or the policy that the run will not test."""
         for step in (*self.installation.prerequisites, *self.installation.steps):
             yield from (f"{gap.name}: {gap.reason}" for gap in step.gaps)
         yield from (f"the autoscaler of {workload}: {reason}" for workload, reason in self._autoscalers() if reason)

@@ -109,7 +109,11 @@ class InitInput:
         return replace(draft, environments=self.declarations)
 
     def audit(self, baseline_path: Path) -> list[baseline_runs.Audit]:
-        """Audit the input as `evenkeel audit` does, or end the command if no result can be relied on."""
+        """Audit the input as `evenkeel audit` does, or end the command if no result can be relied on.
+
+        Manifests give one audit for each environment. A cluster or a snapshot has no environments, and gives one audit.
+        The command ends if an audit did not finish, or if that of a cluster or snapshot has errors.
+        """
         if environments := self._read():
             arguments = [*self.selection, *options.to_arguments(manifests=list(self.source.manifests))]
             named = len(environments) > 1
@@ -147,7 +151,9 @@ def _describe_unevaluated(audits: Sequence[baseline_runs.Audit]) -> str:
 def initialize(subject: InitInput) -> list[str]:
     """Write the policy and the baseline, and return the lines to print. If the audit fails, no file is changed.
 
-    An existing policy is kept, but may get a declaration of `environments` if it has none.
+    The baseline lists the current failures as debt, which is accepted until it expires. Without a policy, a draft is
+    written, in which some environments may be report-only: their failures don't fail an audit. An existing policy is
+    kept, but may get a declaration of `environments` if it has none.
 
     Raises:
         OSError: A file can't be written.
@@ -159,16 +165,17 @@ def initialize(subject: InitInput) -> list[str]:
     if os.path.lexists(baseline_path):
         exit_with_error(f"{baseline_path} exists already; to record it again, delete it, or use --prune")
     draft = None if has_policy else subject.draft(propose_report_only(subject.environments))
-    extended = _with_declaration(subject) if has_policy else ""
+    extended_text = _with_declaration(subject) if has_policy else ""
     warnings = []
     with interrupt.graceful_shutdown(), ExitStack() as created:
         if draft is not None:
             created.enter_context(_new_file(policy, first_policy.render(draft)))
-        elif extended:
-            created.enter_context(_changed_file(policy, extended))
+        elif extended_text:
+            created.enter_context(_changed_file(policy, extended_text))
         created.enter_context(_new_file(baseline_path, baseline.render(baseline.EMPTY)))
         audits = subject.audit(baseline_path)
         evaluated = [audit.environment for audit in audits if not audit.is_unevaluated]
+        # If the draft gates on no environment with an evaluated service, let those that have one gate, and audit again.
         if draft is not None and (kept := leaving_a_service(draft.report_only, evaluated)) != draft.report_only:
             cause = _describe_unevaluated([audit for audit in audits if audit.run.cluster.gates])
             warnings.append(f"{cause}; so the audit gates on {one_line(join_truncated(evaluated))} instead")
@@ -176,7 +183,7 @@ def initialize(subject: InitInput) -> list[str]:
             _write(policy, first_policy.render(draft))
             audits = subject.audit(baseline_path)
         _require_service(audits)
-        warnings += _undeclared_gaps(subject, audits) if draft is not None or extended else []
+        warnings += _undeclared_gaps(subject, audits) if draft is not None or extended_text else []
         # An environment that is only reported has debt too: it gates in a run with --environment.
         debt = baseline_runs.record(audits, today() + timedelta(days=DEBT_DAYS))
         _write(baseline_path, baseline.render(debt))
@@ -184,10 +191,12 @@ def initialize(subject: InitInput) -> list[str]:
     warnings += [f"{name} fails, and a test is no debt; fix it" for name in sorted(broken_tests)]
     if any(finding.control == POLICY_CONTROL for finding in debt.findings):
         warnings.append(f"{policy} names something that no environment has; remove it ({POLICY_CONTROL} lists it)")
-    of_existing = f"Added `environments` to {policy}. They are guesses: review them." if extended else f"Kept {policy}."
+    existing_policy_note = (
+        f"Added `environments` to {policy}. They are guesses: review them." if extended_text else f"Kept {policy}."
+    )
     command = shlex.join(["evenkeel", "audit", *subject.source.manifests, *subject.selection])
     return [
-        *(_describe_draft(policy, draft) if draft is not None else [of_existing]),
+        *(_describe_draft(policy, draft) if draft is not None else [existing_policy_note]),
         f"Wrote {baseline_path}: {_describe_debt(debt)}.",
         *(f"WARNING: {warning}" for warning in warnings),
         "",

@@ -23,7 +23,12 @@ from evenkeel.report.wording import printable
 
 
 def execute(location: Path | None, policy: Path | None, *, json: bool) -> int:
-    """Judge the run by `policy` or else by its own, and return the exit code."""
+    """Judge a saved run again, by `policy` or else by its own, print the results, and return the exit code.
+
+    Only faults and load tests are judged again. A control that failed in the run still fails the command, but under a
+    new policy its result is unknown. If the run had a nonzero exit code that its faults don't explain, that code counts
+    too. The worst of these codes is returned.
+    """
     with exit_on_error(runs.NoRunError, HistoryError, ProfileError):
         file = runs.find_run_file(location)
         saved = runs.read_run(file)
@@ -39,10 +44,10 @@ def execute(location: Path | None, policy: Path | None, *, json: bool) -> int:
         outcomes.append(
             (code, f"{join_truncated(failed)} failed in the run, and controls and tests are not judged again")
         )
-    elif (live := saved.summary.exit_code) and live != _exit_status(saved)[0]:
-        outcomes.append((live, "the run had that code for a reason other than its faults; see its report"))
+    elif (saved_code := saved.summary.exit_code) and saved_code != _exit_status(saved)[0]:
+        outcomes.append((saved_code, "the run had that code for a reason other than its faults; see its report"))
     code = verdict.worst_exit_code(code for code, _ in outcomes)
-    if reasons := "; ".join(reason for own, reason in outcomes if own and reason):
+    if reasons := "; ".join(reason for outcome_code, reason in outcomes if outcome_code and reason):
         print_stderr(wrap_to_terminal(printable(f"Exit code {code}: {reasons}.")))
     elif not code and saved.summary.exit_code:
         print_stderr(f"The run itself had exit code {saved.summary.exit_code}.")

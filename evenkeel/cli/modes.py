@@ -61,17 +61,21 @@ def _word_in_help(parameter: Any) -> str:
 def _choose(
     default: Command, modes: Sequence[Mode], words: Mapping[str, str], given: Sequence[str], output: str
 ) -> Command:
-    """Return the function that the `given` parameters select, or end the command if it does not take them all."""
+    """Return the function that the `given` parameters select, or end the command if it does not take them all.
+
+    `given` names the parameters on the command line. The first mode with one of them among its selectors is chosen, or
+    else `default`. `words` has each parameter as the user writes it, such as `--dry-run`, for error messages.
+    """
     for mode in modes:
         if selector := next((words[name] for name in given if name in mode.selectors), ""):
-            if other := next((name for name in given if name not in _parameters(mode.function)), ""):
-                exit_with_error(f"{words[other]} does not apply to {selector}; leave one of them out")
+            if unsupported := next((name for name in given if name not in _parameters(mode.function)), ""):
+                exit_with_error(f"{words[unsupported]} does not apply to {selector}; leave one of them out")
             if output not in mode.formats:
                 exit_with_error(f"--output {output}: with {selector}, choose {' or '.join(mode.formats)}")
             return mode.function
-    if other := next((name for name in given if name not in _parameters(default)), ""):
-        selectors = {name for mode in modes if other in _parameters(mode.function) for name in mode.selectors}
+    if unsupported := next((name for name in given if name not in _parameters(default)), ""):
+        selectors = {name for mode in modes if unsupported in _parameters(mode.function) for name in mode.selectors}
         exit_with_error(
-            f"{words[other]} needs {' or '.join(word for name, word in words.items() if name in selectors)}"
+            f"{words[unsupported]} needs {' or '.join(word for name, word in words.items() if name in selectors)}"
         )
     return default

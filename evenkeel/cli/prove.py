@@ -86,7 +86,8 @@ def prove(
         exit_with_error("--app-url and --app-expect need one service; define requests under `probes` in the policy")
     columns = options.split_list(scenarios, "--scenario") if scenarios else []
     with exit_on_error(ValueError, ClusterError):
-        seconds = to_seconds(time_limit or NAMESPACE_TIME, "--time") if time_limit or not service else inf
+        is_unlimited = bool(service) and not time_limit
+        seconds = inf if is_unlimited else to_seconds(time_limit or NAMESPACE_TIME, "--time")
         if service:
             qualified = f"{settings.namespace}/{service}" if settings.namespace and "/" not in service else service
             scope = Scope(service=qualified, columns=columns)

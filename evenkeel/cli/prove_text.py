@@ -164,13 +164,18 @@ def _section(title: str, lines: Sequence[str]) -> list[str]:
 
 
 def notes(findings: Findings, gaps: Sequence[str]) -> list[str]:
-    """Return notes on the limitations of the run, and on the estimates that its measurements have shown to be wrong."""
+    """Return notes on the limitations of the run, and on the estimates that its measurements have shown to be wrong.
+
+    A caveat is a limitation that applies to some services, and each gets one note that names them. `gaps` says why some
+    dependencies may not have been detected.
+    """
     lines = []
     if findings.overloads:
         lines.append(f"{count(findings.overloads, 'fault')} overloaded the cluster, and blamed nothing.")
-    crashed = {(Caveat.NO_CRASH, subject.service) for subject in findings.tested if subject.stage is Stage.CRASH}
+    # The caveat that no crash was tested no longer applies to a service whose crash another fault has tested.
+    resolved = {(Caveat.NO_CRASH, subject.service) for subject in findings.tested if subject.stage is Stage.CRASH}
     for caveat, text in CAVEATS.items():
-        if names := sorted(name for service_caveat, name in findings.caveats - crashed if service_caveat is caveat):
+        if names := sorted(name for service_caveat, name in findings.caveats - resolved if service_caveat is caveat):
             lines.append(text.format(join_truncated(names)))
     wrong = {
         outcome.subject: outcome for outcome in findings.cells if outcome.measurement and outcome.measurement.refuted

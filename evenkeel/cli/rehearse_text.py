@@ -35,6 +35,10 @@ def render(rehearsal: Rehearsal, comparison: Comparison) -> str:
 
 
 def _result_lines(result: Result, rehearsal: Rehearsal) -> Iterator[str]:
+    """Yield the title of one rehearsed disruption, and then the services that it harms.
+
+    The worst of the stuck services get a line each, with the reason. The others are grouped by what happens to them.
+    """
     outcomes = _outcomes(result, rehearsal)
     title = result.disruption.title
     stuck = sorted(

@@ -123,7 +123,8 @@ def simulate(
         print_json(prediction)
     else:
         typer.echo(wrap_to_terminal(simulate_text.render(prediction, show_all=show_all)))
-    undecided = 0 if prediction.upgrade is None else EXIT_NOTHING_EVALUATED  # 0 would be a go for the upgrade
+    # An unknown verdict on an upgrade must not exit with 0, which would be taken as permission to upgrade.
+    undecided = 0 if prediction.upgrade is None else EXIT_NOTHING_EVALUATED
     raise typer.Exit(exit_code_for([prediction.verdict], if_unknown=EXIT_FAILED if strict_verdicts else undecided))
 
 

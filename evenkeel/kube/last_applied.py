@@ -53,11 +53,16 @@ def compare_with_last_applied(obj: Object, content: str) -> LastApplied:
 
 
 def _differences(applied: Any, actual: Any, path: str, *, show_values: bool = True) -> Iterator[Difference]:
-    """Compare a part of the manifest with the same part of the object. `show_values` means it holds no secret."""
+    """Yield the differences between a part of the manifest, `applied`, and the same part of the object, `actual`.
+
+    Only what the manifest sets is compared. `show_values` means that this part can hold no secret, so a difference may
+    include the values.
+    """
     if isinstance(applied, dict) and isinstance(actual, msgspec.Struct):
         fields = _fields_by_api_name(type(actual))
         for key, value in applied.items():
-            if key in fields and value not in EMPTY_VALUES and (key not in SERVER_ASSIGNED_FIELDS or value == "None"):
+            may_be_placeholder = key in SERVER_ASSIGNED_FIELDS and value != "None"  # `clusterIP: None` is a real value
+            if key in fields and value not in EMPTY_VALUES and not may_be_placeholder:
                 name, safe_to_show = fields[key]
                 yield from _differences(
                     value, getattr(actual, name), f"{path}.{key}".lstrip("."), show_values=safe_to_show
@@ -81,7 +86,9 @@ def _fields_by_api_name(model: type[msgspec.Struct]) -> dict[str, tuple[str, boo
 def _list_differences(applied: list[Any], actual: list[msgspec.Struct], path: str) -> Iterator[Difference]:
     """Compare two lists, pairing entries by merge key if they have one and by position otherwise.
 
-    If several entries share a key, such as a UDP and a TCP port, the most similar one is used.
+    A merge key is a field that identifies an entry, such as `name`. If several entries share a key, such as a UDP and a
+    TCP port, the most similar one is used. Additional entries in the object are a difference only if none of its
+    entries has a merge key.
     """
     fields = _fields_by_api_name(type(actual[0]))
     keys = [key for key in LIST_MERGE_KEYS if key in fields]

@@ -24,6 +24,11 @@ def combine(first: Any, second: Any) -> Any:
 
 
 def _merge(old: Any, patch: Any, field: str = "", *, keep_null: bool) -> Any:
+    """Return `old` with `patch` applied. `field` is the name of the field that holds both values.
+
+    Mappings are merged key by key, and a null removes its key unless `keep_null` is set. Lists are merged item by item
+    if all items have a `name`, or a `topologyKey` for spread constraints. Any other value is replaced by the patch.
+    """
     if isinstance(patch, dict):
         merged = dict(old) if isinstance(old, dict) else {}
         for name, value in patch.items():
@@ -105,14 +110,20 @@ def overlaps(first: Any, second: Any) -> bool:
 def undone(old: Any, new: Any, now: Any, sets: Collection[FieldPath] = (), path: FieldPath = ()) -> Any:
     """Return `now` without the change from `old` to `new`. Whatever has been changed since then is kept.
 
-    None is a missing field. Lists are compared by the names of their items. Those without names are one value, unless
-    the change has only appended objects to them, or their path is in `sets`. A text is merged by its lines, and a list
-    of strings by its items.
+    This is a three-way merge, in which None is a missing field. `path` is the position of the values in the whole
+    object, and `sets` has the paths of the lists whose order does not matter. Each type has its own rule:
+
+    - Mappings are merged key by key, and lists of items with unique names are merged name by name.
+    - If a list is in `sets`, or the change has only appended objects to it, the added items are removed, and the
+      removed ones are put back.
+    - A text is merged by its lines, and a list of strings by its items.
+    - Any other value that has been changed again stays as it is `now`.
     """
     if now == new:
         return old
     only_removed = isinstance(new, dict) and all(value is None for value in new.values())
-    if old == new or (now is None and path not in sets and not only_removed):
+    was_removed_since = now is None and path not in sets and not only_removed
+    if old == new or was_removed_since:
         return now
     if all(isinstance(value, dict | None) for value in (old, new, now)):
         old, new, now = old or {}, new or {}, now or {}
@@ -121,23 +132,29 @@ def undone(old: Any, new: Any, now: Any, sets: Collection[FieldPath] = (), path:
     if all(isinstance(value, list | None) for value in (old, new, now)):
         old, new, now = old or [], new or [], now or []
         if all(map(_has_unique_names, (old, new, now))):
-            old, new, now = ({item["name"]: item for item in items} for items in (old, new, now))
-            order = old | now if list(now) == list(new) else now | old
-            items = [undone(old.get(name), new.get(name), now.get(name)) for name in order]
-            # An item that one side has added or removed, and the other has changed, can't be split.
-            items = [
-                item if not item or "name" in item else now.get(name) for name, item in zip(order, items, strict=True)
-            ]
-            return list(filter(None, items)) or None
+            return _undone_by_name(*({item["name"]: item for item in items} for items in (old, new, now))) or None
         is_appended = new[: len(old)] == old and all(isinstance(item, dict) for item in new)
         if path in sets or is_appended:
             kept = [item for item in now if item in old or item not in new]
-            return kept + [item for item in old if item not in new and item not in now] or None
+            restored = [item for item in old if item not in new and item not in now]
+            return (kept + restored) or None
         if all(isinstance(item, str) for item in (*old, *new, *now)):
             return _undone_lines(old, new, now) or None
     if all(isinstance(value, str) for value in (old, new, now)):
         return "".join(_undone_lines(*(text.splitlines(keepends=True) for text in (old, new, now))))
     return now
+
+
+def _undone_by_name(old: dict[Any, Any], new: dict[Any, Any], now: dict[Any, Any]) -> list[Any]:
+    """Return the result of `undone` for three lists, each given as a mapping from name to item.
+
+    The old order is restored, unless items have been added, removed or moved since the change.
+    """
+    order = old | now if list(now) == list(new) else now | old
+    items = [undone(old.get(name), new.get(name), now.get(name)) for name in order]
+    # An item that one side has added or removed, and the other has changed, can't be split. It stays as it is now.
+    items = [item if not item or "name" in item else now.get(name) for name, item in zip(order, items, strict=True)]
+    return list(filter(None, items))
 
 
 def _undone_lines(old: list[str], new: list[str], now: list[str]) -> list[str]:

@@ -106,6 +106,11 @@ def prepare_for_audit(lab: LabHome, progress: Progress) -> None:
 
 
 def _create_cluster(spec: LabSpec, progress: Progress) -> None:
+    """Build the lab's cluster from scratch with kubeadm, and return when its nodes and built-in workloads are ready.
+
+    The first control-plane node is the `issuer`: it creates the certificate authorities, which the other control-plane
+    nodes copy, and it signs the certificates of the workers.
+    """
     first, *others = spec.control_planes
     progress(f"booting {len(spec.nodes)} nodes")
     fabric.create(spec.nodes)

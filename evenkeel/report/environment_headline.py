@@ -103,6 +103,12 @@ def _predicate(risk: _Risk, count: int) -> str:
 
 
 def _risk(run: Run) -> _Risk:
+    """Return the worst thing that the run's failure matrix shows.
+
+    From worst to best, that is an outage over its limit or a service that is down now, a possible outage, a blocked
+    drain or rollout, an unknown result, a waived failure, and a workload that is scaled to zero. A run with none of
+    these is within its limits, unless it has no services or some requests fail already, which gives `_Risk.NONE`.
+    """
     rows = environments.rows_of(run)
     has_stopped = run.coverage is not None and run.coverage.scaled_to_zero > 0
     if has_stopped and not rows:

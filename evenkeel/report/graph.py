@@ -60,7 +60,12 @@ class Graph:
 
 
 def build(failure_matrix: Matrix | None) -> Graph | None:
-    """Return the graph, or None if no service has a dependency. Its size is bounded; the worst services are kept."""
+    """Return the graph, or None if no service has a dependency.
+
+    The size is bounded in two steps. The page lists as many services and dependencies as its filter can handle, and
+    only the first of those are drawn without a filter. A hub is a shared service, such as DNS, that so many others need
+    that its box shows their number instead of their edges.
+    """
     rows = matrix.worst_first(failure_matrix.rows if failure_matrix is not None else [])
     dependencies = [(row.name, needed) for row in rows for needed in row.depends_on if needed.service != row.name]
     if not dependencies:
@@ -69,15 +74,16 @@ def build(failure_matrix: Matrix | None) -> Graph | None:
     index_of = {name: index for index, name in enumerate(_select_services(by_name))}
     dependents = Counter(needed.service for _, needed in dependencies)
     hubs = {row.name for row in rows if row.shared and dependents[row.name] > MAX_SHARED_EDGES}
-    visible = [(name, needed) for name, needed in dependencies if name in index_of and needed.service in index_of]
-    visible.sort(key=lambda pair: (pair[1].service in hubs, pair[1].strength is Strength.SOFT))
-    listed = visible[:MAX_FILTERABLE_EDGES]
-    links = [Link(name, needed.service, needed.strength) for name, needed in listed]
-    drawn = list(index_of)[:MAX_SERVICES]
-    drawn_links = [link for link in links if max(index_of[link.source], index_of[link.target]) < MAX_SERVICES][
-        :MAX_EDGES
+    between_listed = [
+        (name, needed) for name, needed in dependencies if name in index_of and needed.service in index_of
     ]
-    layout = lay_out(drawn, [link for link in drawn_links if link.target not in hubs])
+    between_listed.sort(key=lambda pair: (pair[1].service in hubs, pair[1].strength is Strength.SOFT))
+    listed_dependencies = between_listed[:MAX_FILTERABLE_EDGES]
+    links = [Link(name, needed.service, needed.strength) for name, needed in listed_dependencies]
+    drawn_names = list(index_of)[:MAX_SERVICES]
+    between_drawn = [link for link in links if max(index_of[link.source], index_of[link.target]) < MAX_SERVICES]
+    drawn_links = between_drawn[:MAX_EDGES]
+    layout = lay_out(drawn_names, [link for link in drawn_links if link.target not in hubs])
     listed_rows = [by_name[name] for name in index_of if name in by_name]
     targets = {scenario: _harmful_targets(listed_rows, scenario) for scenario in matrix.columns(listed_rows)}
     failures = Counter(cell.scenario for row in listed_rows for cell in row.cells if cell.fails and cell.is_outage)
@@ -85,18 +91,22 @@ def build(failure_matrix: Matrix | None) -> Graph | None:
         boxes=[_box(name, by_name.get(name), dependents[name] if name in hubs else 0, targets) for name in index_of],
         edges=[
             Edge(index_of[link.source], index_of[link.target], needed, layout.paths.get(link, ""), link.target in hubs)
-            for link, (_, needed) in zip(links, listed, strict=True)
+            for link, (_, needed) in zip(links, listed_dependencies, strict=True)
         ],
         layout=layout,
         targets=targets,
         initial_scenario=max(targets, key=lambda scenario: failures[scenario], default=None),
-        omitted_services=len(by_name.keys() - set(drawn)),
+        omitted_services=len(by_name.keys() - set(drawn_names)),
         omitted_edges=len(dependencies) - len(drawn_links),
     )
 
 
 def _select_services(by_name: Mapping[str, Row]) -> list[str]:
-    """Return the shared services, then entry points and other services, each followed by all that it needs."""
+    """Return the names of the services that the page lists, the most important first.
+
+    Shared services come first, then those that have or are a dependency. Among equals, failing services and then entry
+    points are preferred. Each service is followed by all that it needs, directly or indirectly.
+    """
     needed = {dependency.service for row in by_name.values() for dependency in row.depends_on}
 
     def priority(row: Row) -> tuple[bool, bool, bool, bool]:

@@ -38,6 +38,7 @@ class Case(Struct, frozen=True):
 
 def render(run: Run) -> str:
     """Return the XML document. Characters that XML does not allow are escaped."""
+    # The suite "losses" has no test cases. It holds the failure matrix as properties.
     suites: dict[str, list[Case]] = {"losses": []} if run.matrix is not None and run.matrix.rows else {}
     for name, controls in wording.group_by_layer(services.with_controls(run)).items():
         suites[name or "other"] = [_control_case(control, strict=run.strict) for control in controls]

@@ -112,6 +112,7 @@ def _latency_panel(series: Series, x: Linear) -> Panel | None:
 
 
 def _pods_panel(series: Series, x: Linear) -> Panel | None:
+    """Return the plot of the Ready, existing and desired pods over time, or None if they were not recorded."""
     with_replicas = [p for p in series.points if p.desired_replicas is not None]
     if not with_replicas:
         return None

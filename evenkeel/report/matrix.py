@@ -153,17 +153,25 @@ def run_headline(run: Run) -> str:
 
 
 def _run_headline(run: Run) -> str:
+    """Return the headline of the run's matrix, corrected where it would sound better than the run's verdict.
+
+    A matrix that has no failing cell and no gap gets a reassuring headline. If the run has failed nevertheless, or
+    could not read all of its input, the result says so.
+    """
     if run.matrix is None:
         return ""
     has_failed = run.summary.verdict is Verdict.FAIL  # then announcing an outage cannot contradict the verdict
     text = headline(replace(run.matrix, evaluated=True) if has_failed else run.matrix)
-    if not text or not run.matrix.rows or violation_count(run.matrix) or any(row.gap for row in run.matrix.rows):
+    rows = run.matrix.rows
+    is_reassuring = text and rows and not violation_count(run.matrix) and not any(row.gap for row in rows)
+    if not is_reassuring:
         return text
     if has_failed:
         noun = wording.experiment_noun(run)
         failed = wording.counts({"control": run.summary.controls.fail, noun: run.summary.experiments.fail})
         targets = (target for fault in run.experiments for target in fault.targets)
-        if any(target.service and target.verdict is Verdict.FAIL for target in targets):  # in no cell's scenario
+        # No cell fails, so such an outage was measured in a scenario that the matrix has no cell for.
+        if any(target.service and target.verdict is Verdict.FAIL for target in targets):
             return f"A service was down for longer than allowed: {failed} failed."
         return f"{text} But {failed} failed."
     return f"{text} But not all input could be read." if run.problems else text
@@ -224,16 +232,21 @@ def _down_now_sentences(matrix: Matrix) -> Iterator[str]:
 
 
 def _worst_violation_sentence(matrix: Matrix) -> str:
-    """Describe the worst kind of cell that fails: total outages, then blocked maintenance, then partial outages."""
+    """Describe the worst kind of failing cell, and say how many services have it. The result is empty if none fails.
+
+    Total outages are worst, then blocked maintenance, then partial outages. Among equals, application services come
+    before shared components such as DNS, and certain impacts before possible ones.
+    """
     failing = [(row, cell) for row in matrix.rows for cell in row.cells if cell.fails]
     if not failing:
         return ""
 
     def rank(row: Row, cell: Cell) -> tuple[bool, bool, bool, bool, int]:
+        """Return the kind of a cell, as a key that sorts the worst kind first."""
         return not cell.is_outage, not cell.blocked, row.shared, cell.possible, cell.scenario.traits.headline_rank
 
     def order(row: Row, cell: Cell) -> tuple[float, ...]:
-        """Of partial outages, the one that fails the most requests comes first."""
+        """Return a key like `rank`, except that the partial outage that fails the most requests comes first."""
         *kind, scenario_rank = rank(row, cell)
         lost_s = (inf if cell.seconds is None else cell.seconds) * (cell.share or 1)
         return *kind, -lost_s if cell.effect is Effect.PART else 0, scenario_rank
@@ -251,25 +264,30 @@ def _worst_violation_sentence(matrix: Matrix) -> str:
         maintenance = (worst.scenario.traits.maintenance or "recovery").capitalize()
         return f"{maintenance} {'may be' if worst.possible else 'is'} blocked for {subject}."
     condition = worst.scenario.traits.condition
-    event = worst.scenario.traits.separate_event if count > 1 and not worst_row.shared else None
+    # If each service has its own worst case, such as another node, the services need not be down together.
+    separate_event = worst.scenario.traits.separate_event if count > 1 and not worst_row.shared else None
     if not worst.is_outage:
-        caveat = ", not necessarily at the same time" if event else ""
+        caveat = ", not necessarily at the same time" if separate_event else ""
         return f"If {condition}, some requests to {subject} {'may fail' if worst.possible else 'fail'}{caveat}."
     verb = "may go down" if worst.possible else "goes down" if singular else "go down"
-    dns = " Cluster DNS goes down too." if not worst_row.shared and _takes_dns_down(matrix, worst.scenario) else ""
+    dns_sentence = (
+        " Cluster DNS goes down too." if not worst_row.shared and _takes_dns_down(matrix, worst.scenario) else ""
+    )
     at_risk = count_services(matrix.rows, lambda c: c.scenario is worst.scenario and c.is_outage and c.fails)
-    more = 0 if worst_row.shared else at_risk - count
-    allowed = "" if worst_row.shared else _other_outages(matrix, worst.scenario, at_risk)
-    if event:
+    # These services may go down in the same scenario, but are not certain to.
+    more_at_risk = 0 if worst_row.shared else at_risk - count
+    other_outages = "" if worst_row.shared else _other_outages(matrix, worst.scenario, at_risk)
+    if separate_event:
         if worst.possible:
-            return f"{subject.capitalize()} may go down with {event}.{allowed}{dns}"
+            return f"{subject.capitalize()} may go down with {separate_event}.{other_outages}{dns_sentence}"
         if count == len(evaluated_services(matrix.rows)):
             noun = _service_noun(matrix)
             none = f"Neither {noun}" if count == 2 else f"None of the {count:,} {noun}s"
-            return f"{none} survives {event}.{dns}"
-        others = f", and {more:,} more may not" if more else ""
-        return f"{subject.capitalize()} do not survive {event}{others}.{allowed}{dns}"
-    return f"If {condition}, {subject} {verb}{f', and {more:,} more may' if more else ''}.{allowed}{dns}"
+            return f"{none} survives {separate_event}.{dns_sentence}"
+        others = f", and {more_at_risk:,} more may not" if more_at_risk else ""
+        return f"{subject.capitalize()} do not survive {separate_event}{others}.{other_outages}{dns_sentence}"
+    others = f", and {more_at_risk:,} more may" if more_at_risk else ""
+    return f"If {condition}, {subject} {verb}{others}.{other_outages}{dns_sentence}"
 
 
 def _evaluated_services_phrase(count: int, matrix: Matrix) -> str:
@@ -305,7 +323,10 @@ def _other_outages(matrix: Matrix, scenario: Scenario, failing: int) -> str:
 
 
 def _allowed_node_outages(matrix: Matrix) -> str:
-    """Return a sentence about the outages of a matrix in which none fails, or an empty string."""
+    """Say how many services a dead node takes down, and why that is allowed; empty if it takes none down.
+
+    The matrix must have no failing cell, so that each of these outages is either within its limit or waived.
+    """
     total = _count_outages(matrix, Scenario.NODE)
     if not total:
         return ""
@@ -320,11 +341,16 @@ def _allowed_node_outages(matrix: Matrix) -> str:
 
 
 def _no_violation_sentence(matrix: Matrix, *, unknown: bool) -> str:
+    """Return the headline of a matrix in which no cell fails, with the most important reservation that applies.
+
+    Waived outages are still announced, followed by the number of waived cells. `unknown` says whether the impact in any
+    cell is unknown.
+    """
     services = services_of(matrix.rows)
     if waived := sum(sum(cell.waived for cell in row.cells) + row.waived for row in matrix.rows):
         accepted = f"{wording.count(waived, 'cell')} over the limit {'is' if waived == 1 else 'are'} waived."
-        bare = _without_waivers(matrix)
-        return " ".join(filter(None, (*_down_now_sentences(bare), _worst_violation_sentence(bare), accepted)))
+        unwaived = _without_waivers(matrix)
+        return " ".join(filter(None, (*_down_now_sentences(unwaived), _worst_violation_sentence(unwaived), accepted)))
     if exposed := count_services(services, lambda cell: cell.dns_out):
         total = len(application_services(services))
         return f"Cluster DNS can be down, and {_services_phrase(exposed, total)} may depend on it."

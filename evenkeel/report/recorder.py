@@ -232,7 +232,11 @@ class Recorder:
 
     @pytest.hookimpl(trylast=True)
     def pytest_sessionfinish(self, session: pytest.Session) -> None:
-        """Finalize run.json and render the reports."""
+        """Finalize run.json, render the reports, and set pytest's exit code from the run's verdict.
+
+        The run counts as interrupted if pytest was aborted, or if it ended before a selected control. A run that
+        stopped with a usage error before its tests were collected is discarded.
+        """
         if not self.collected and session.exitstatus == pytest.ExitCode.USAGE_ERROR:
             self.writer.discard()
             return

@@ -21,7 +21,8 @@ _NOT_IN_GATE = "it was evaluated only in environments that do not gate"
 def combine(runs: Sequence[Run], exit_code: int) -> Run:
     """Return one run with the findings and rows of all environments, and the exit code of the command.
 
-    The verdicts, the coverage and the problems are those of the environments that gate.
+    The verdicts, the coverage and the problems are those of the environments that gate, which means that their failures
+    fail the audit. The other environments are only reported.
     """
     first, last = runs[0], runs[-1]
     if len(runs) == 1 and first.cluster.gates and first.summary.exit_code == exit_code:

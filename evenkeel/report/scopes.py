@@ -38,15 +38,17 @@ class Scopes:
     """Finds the scopes of a run's rows, findings, causes and experiments."""
 
     def __init__(self, run: Run) -> None:
+        """Index the owners of the run's services and root causes, and list the teams and namespaces to filter by."""
         rows = [row for row in (run.matrix.rows if run.matrix is not None else ()) if not row.gap]
         self._owners = {_name(name): row.owner for row in rows for name in (*row.workloads, row.name)}
         self._causes: dict[str, Scope] = {}
         for row in rows:
             for cell in row.cells:
-                # An object without an owner, such as a budget, belongs to the team of the service that it harms.
-                harmed = self._owners.get(cell.chain[-1], "") if cell.chain else row.owner
+                # An object without an owner, such as a PodDisruptionBudget, belongs to the team of the service
+                # that it harms directly. In a chain of dependencies, that is the last one.
+                harmed_team = self._owners.get(cell.chain[-1], "") if cell.chain else row.owner
                 for cause in cell.causes[:1]:
-                    self._causes.setdefault(cause.object, _scope(cause.owner or harmed, cause.object))
+                    self._causes.setdefault(cause.object, _scope(cause.owner or harmed_team, cause.object))
         used = {scope for row in rows for scope in self.of_row(row)} | set(self._causes.values())
         used |= {self.of_finding(finding) for control in run.controls for finding in control.findings}
         used |= {scope for experiment in run.experiments for scope in self.of_experiment(experiment)}

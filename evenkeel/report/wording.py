@@ -252,33 +252,38 @@ def headline(run: Run) -> str:
 
 
 def _describe_plan(run: Run, plan: PlanResult) -> str:
-    """Return the headline of a planned run, with the numbers of weaknesses and tests.
+    """Return the headline of a run of `evenkeel prove`, with the numbers of weaknesses and tests.
 
-    If there is no weakness to fix, the headline starts with whatever keeps the run from being a full pass.
+    If there is no weakness to fix, the headline starts with whatever keeps the run from being a full pass. Such a run
+    gets the ordinary headline instead if it has failed for another reason, or has run only pytest tests and nothing
+    from the plan.
     """
-    done = [test.subject for test in plan.tested if test.verdict is not Verdict.UNKNOWN]
-    tests = f"{count(len(done), 'test')} of {count(len({subject.service for subject in done}), 'service')}"
+    with_result = [test.subject for test in plan.tested if test.verdict is not Verdict.UNKNOWN]
+    tests = (
+        f"{count(len(with_result), 'test')} of {count(len({subject.service for subject in with_result}), 'service')}"
+    )
     accepted = sum(weakness.is_excused for weakness in plan.weaknesses)
     to_fix = sum(not weakness.accepted_by for weakness in plan.weaknesses)
-    has_only_tests = not (plan.tested or plan.untested) and (
+    has_only_pytest_tests = not (plan.tested or plan.untested) and (
         run.passed_tests or any(fault.test for fault in run.experiments)
     )
-    if not to_fix and (has_only_tests or run.summary.verdict is Verdict.FAIL):
+    if not to_fix and (has_only_pytest_tests or run.summary.verdict is Verdict.FAIL):
         return _describe_verdict(run)
-    left_out = len(plan.untested) + len(plan.tested) - len(done)
+    without_result = len(plan.untested) + len(plan.tested) - len(with_result)
     doubts = [
         services.exit_reason(run.services),
         f"{count(len(plan.unconfirmed), 'suspected weakness')} not confirmed" if plan.unconfirmed else "",
-        f"{count(left_out, 'test')} without a result" if left_out else "",
+        f"{count(without_result, 'test')} without a result" if without_result else "",
         f"{count(run.summary.controls.unknown, 'control')} unknown" if run.summary.controls.unknown else "",
     ]
     doubt = ", ".join(filter(None, doubts))
-    known = f" {count(accepted, 'known weakness')} accepted." if accepted else ""
+    accepted_sentence = f" {count(accepted, 'known weakness')} accepted." if accepted else ""
     if to_fix:
-        return f"{count(to_fix, 'weakness')} found in {tests}{f'; {doubt}' if doubt else ''}.{known}"
-    if not done and not accepted and not plan.unconfirmed:
+        return f"{count(to_fix, 'weakness')} found in {tests}{f'; {doubt}' if doubt else ''}.{accepted_sentence}"
+    if not with_result and not accepted and not plan.unconfirmed:
         return "Nothing was measured, so nothing is known about weaknesses."
-    found = f"No {'new ' if accepted else ''}weakness {'confirmed' if plan.unconfirmed else 'found'} in {tests}.{known}"
+    verb = "confirmed" if plan.unconfirmed else "found"
+    found = f"No {'new ' if accepted else ''}weakness {verb} in {tests}.{accepted_sentence}"
     if run.summary.verdict is Verdict.UNKNOWN:
         return f"Inconclusive: {doubt or 'not everything could be evaluated'}. {found}"
     return f"Partly tested: {doubt}. {found}" if doubt else found
@@ -296,12 +301,18 @@ def experiment_noun(run: Run) -> str:
 
 
 def _describe_verdict(run: Run) -> str:
+    """Explain the run's verdict in one sentence.
+
+    The sentence reports the first case that applies: the run has not finished, something has failed, something was not
+    evaluated or tested, or nothing is wrong. A failed pytest test is recorded as a control, but is counted separately
+    here.
+    """
     controls = run.summary.controls
     experiments = run.summary.experiments
-    tests = [c.id for c in run.controls if c.layer == TESTS_LAYER and c.verdict is Verdict.FAIL]
+    failed_tests = [c.id for c in run.controls if c.layer == TESTS_LAYER and c.verdict is Verdict.FAIL]
     noun = experiment_noun(run)
-    failed = counts({"control": controls.fail - len(tests), noun: experiments.fail, "test": len(tests)})
-    failed += f" ({printable(join_truncated(tests, 3))})" if tests else ""
+    failed = counts({"control": controls.fail - len(failed_tests), noun: experiments.fail, "test": len(failed_tests)})
+    failed += f" ({printable(join_truncated(failed_tests, 3))})" if failed_tests else ""
     unknown = counts({"control": controls.unknown, noun: experiments.unknown})
     if run.state is not State.FINISHED:
         ended = "was interrupted" if run.state is State.INTERRUPTED else "has not ended, or was killed"
@@ -348,7 +359,12 @@ def describe_diff(earlier: RunDiff) -> str:
 
 
 def worst_outage(experiment: Experiment) -> str:
-    """Describe the longest outage among the targets with a limit. Targets that exceeded theirs come first."""
+    """Describe the worst outage of an experiment, such as "web out for 12 s (± 100 ms) of 30 s allowed".
+
+    A target is something that was probed during the fault. Of the targets with a limit, a failed one is worst, then an
+    unknown one, and among equals the one with the longest outage. If no target has a limit and a test's own assertions
+    judged the fault, the result is the experiment's reason.
+    """
     limited = [t for t in experiment.targets if t.budget_s is not None]
     if not limited and experiment.test:
         return printable(experiment.reason)

@@ -21,13 +21,16 @@ _MAX_ALTERNATIVES = 50  # each repeats the shared files; beyond this, the repeat
 
 
 def split(part: Part) -> Iterator[Part]:
-    """Yield a directory of manifests once for each alternative, with the files that all alternatives share."""
-    definitions: dict[str, set[str]] = defaultdict(set)
+    """Yield a directory of manifests once for each alternative, with the files that all alternatives share.
+
+    The part is yielded unchanged if it is not a directory of plain manifests, has no alternatives, or has too many.
+    """
+    files_by_object: dict[str, set[str]] = defaultdict(set)
     for obj in part.objects if part.plain else ():
         if obj.kind in _DECIDING_KINDS or isinstance(obj, KnativeService):
-            definitions[obj.reference].add(obj.file)
-    conflicts = [files for files in definitions.values() if len(files) > 1]
-    stages = {_stage_of(file) for files in definitions.values() for file in files} - {""}
+            files_by_object[obj.reference].add(obj.file)
+    conflicts = [files for files in files_by_object.values() if len(files) > 1]
+    stages = {_stage_of(file) for files in files_by_object.values() for file in files} - {""}
     labels = _labels({obj.file for obj in part.objects}, conflicts) if conflicts or len(stages) > 1 else {}
     if not 0 < len(set(labels.values())) <= _MAX_ALTERNATIVES:
         yield part

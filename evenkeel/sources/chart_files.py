@@ -105,6 +105,10 @@ def unpack(archive: bytes, quota: Quota) -> ChartFiles:
 
 
 def _read_directory(boundary: Repository, directory: Path, quota: Quota) -> ChartFiles:
+    """Return the files below a chart's directory, without `.git` and what the chart's .helmignore leaves out.
+
+    A link that is broken, leaves `boundary` or forms a loop is not followed, but listed as unreadable.
+    """
     chart = ChartFiles({}, directory)
     ignore_file = directory / ".helmignore"
     has_rules = boundary.contains(ignore_file) and ignore_file.is_file()

@@ -28,18 +28,19 @@ def charts_with_committed_output(parts: Sequence[Part], top: Path) -> set[Path]:
     charts = {part: identity for part in parts if (identity := _chart_identity(part))}
     if not charts:
         return set()
-    names = Counter(name for name, _ in charts.values())
+    charts_per_name = Counter(name for name, _ in charts.values())
     name_of_label = {f"{name}-{version}".replace("+", "_"): name for name, version in charts.values()}
-    output: dict[str, list[Object]] = defaultdict(list)
+    committed_by_chart: dict[str, list[Object]] = defaultdict(list)
+    # A committed workload names its chart in a label, or else in the `# Source:` comments of its file.
     for part in (part for part in parts if _may_be_deployed_manifests(part, top)):
-        commented = {file: _commented_chart(part, file) for file in {obj.file for obj in part.workloads}}
+        chart_of_file = {file: _commented_chart(part, file) for file in {obj.file for obj in part.workloads}}
         for workload in part.workloads:
             label = (workload.metadata.labels or {}).get(_CHART_LABEL, "")
-            output[name_of_label.get(label) or commented[workload.file]].append(workload)
+            committed_by_chart[name_of_label.get(label) or chart_of_file[workload.file]].append(workload)
     return {
         part.path
         for part, (name, _) in charts.items()
-        if names[name] == 1 and part.workloads and _kinds(part.workloads) <= _kinds(output[name])
+        if charts_per_name[name] == 1 and part.workloads and _kinds(part.workloads) <= _kinds(committed_by_chart[name])
     }
 
 

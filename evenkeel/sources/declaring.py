@@ -15,18 +15,24 @@ from evenkeel.sources.repository import Repository
 
 
 def declare(group: Group, paths: Sequence[Path]) -> DeclaredEnvironment | None:
-    """Return the normalized declaration of a group that was found in `paths`, or None if it has no source."""
+    """Return the normalized declaration of a group that was found in `paths`, or None if it has no source.
+
+    A group is a discovered environment, and its parts are its charts, kustomizations and directories of manifests. If
+    GitOps resources install the group, only its entry point is declared: the parts from which rendering started.
+    """
     parts = group.entry_point or group.parts
     manifests = {*group.borrowed_files, *(file for part in parts if part.plain for file in _files_of(part))}
     sources = (*(part.declared for part in parts if part.declared), *_covering(parts[0].repository, manifests, paths))
     sources += tuple(_releases(parts))
     # What can't be rendered is declared too, so that it stays a gap until the user replaces or removes it.
     unrendered = (part for part in parts if part.is_of_another_tool and not (part.declared or part.chart))
-    named = (
+    unrendered_sources = (
         DeclaredSource(files=part.repository.label(part.path), recursive=part.path.is_dir()) for part in unrendered
     )
     sources += tuple(
-        source for source in named if source not in sources and Declaration(parts[0].repository, {}).has(source)
+        source
+        for source in unrendered_sources
+        if source not in sources and Declaration(parts[0].repository, {}).has(source)
     )
     if not sources:
         return None
@@ -53,13 +59,17 @@ def _files_of(part: Part) -> set[Path]:
 def _covering(repository: Repository, manifests: set[Path], paths: Sequence[Path]) -> Iterator[DeclaredSource]:
     """Yield the fewest declared sources that cover exactly the files in `manifests`.
 
-    A directory is preferred to a list of files, because it also covers files that are added later.
+    A directory is preferred to a list of files, because it also covers files that are added later. For each file, the
+    choice is the outermost directory tree that has manifests in several directories, or else the file's own directory,
+    or else the file. A directory must be within `paths`, and must hold no other manifests.
     """
 
     @cache
     def holds_only_these(directory: Path, *, recursive: bool) -> bool:
-        is_named = any(map(directory.is_relative_to, paths))
-        return is_named and all(file in manifests for file in files.applied(repository, directory, recursive=recursive))
+        is_within_paths = any(map(directory.is_relative_to, paths))
+        return is_within_paths and all(
+            file in manifests for file in files.applied(repository, directory, recursive=recursive)
+        )
 
     remaining = set(manifests)
     for file in sorted(manifests):
@@ -71,7 +81,8 @@ def _covering(repository: Repository, manifests: set[Path], paths: Sequence[Path
         )
         tree = next(trees, None)
         path = tree or (file.parent if holds_only_these(file.parent, recursive=False) else file)
-        if file not in (covered := set(files.applied(repository, path, recursive=bool(tree)))):  # kubectl skips it
+        covered = set(files.applied(repository, path, recursive=bool(tree)))
+        if file not in covered:  # kubectl would skip the file when it applies the directory
             path, tree, covered = file, None, {file}
         remaining -= covered
         yield DeclaredSource(files=repository.label(path), recursive=bool(tree))

@@ -108,6 +108,12 @@ def side_directory(segments: Sequence[str], workload_names: Collection[str] = ()
 
 
 def _is_aside(parent: str, segment: str, workload_names: Collection[str]) -> bool:
+    """Return whether the name of the directory `segment` suggests that its content is not deployed.
+
+    `parent` is the name of the directory above it, and is empty at the top. Some names are ambiguous: `docs` or
+    `load-tests` may be an application, and `test` or `demos` an environment. Then the parent and the names of the
+    workloads decide.
+    """
     name = segment.lower().strip("_.")
     if segment.startswith("_") and name in (*_ALSO_APPLICATIONS, *_TEMPLATES):
         return True

@@ -80,39 +80,48 @@ def _sources_in(repository: Repository, directory: Path, file_names: Sequence[st
 
 
 def _walk(repository: Repository, top: Path) -> Inventory:
+    """Return all sources and all YAML and JSON files below `top`, including those that another source uses.
+
+    The files in and below a chart's directory are the chart's data, which its templates may read. They count as
+    manifests only if the chart does not seem to read them. A subdirectory with its own Chart.yaml or kustomization is
+    searched as usual. A link that is not followed becomes a source that fails to render, and thus a gap.
+    """
     inventory = Inventory()
 
     def fail(error: OSError) -> None:
         raise error  # a directory that is skipped in silence could hold anything
 
-    chart_data: dict[Path, Path] = {}  # the chart of each directory whose files may be templates that it reads
+    chart_of_directory: dict[Path, Path] = {}  # for the directories that hold a chart's data
     for parent, folders, names in os.walk(top, onerror=fail):
+        directory = Path(parent)
         file_names = sorted(names)
-        is_chart_data = Path(parent) in chart_data and not any(name in _DEFINITION_FILES for name in names)
-        sources = [] if is_chart_data else _sources_in(repository, Path(parent), file_names)
+        is_chart_data = directory in chart_of_directory and not any(name in _DEFINITION_FILES for name in names)
+        sources = [] if is_chart_data else _sources_in(repository, directory, file_names)
         inventory.sources += sources
-        if any(source.owns_directory for source in sources):
+        is_chart = any(source.owns_directory for source in sources)
+        if is_chart:
             folders[:] = [name for name in folders if name not in _CHART_DIRECTORIES]
-            inventory.files += beside_chart.manifests(repository, Path(parent), Path(parent), file_names)
-            inventory.sources += beside_chart.templates(repository, Path(parent), Path(parent), file_names)
-            chart_data[Path(parent)] = Path(parent)
-            inventory.other_files += beside_chart.encrypted_files(repository, Path(parent), names)
-            file_names = []
-            is_chart_data = not os.path.exists(Path(parent, ".git"))  # the root also holds the rest of the repository
+            inventory.files += beside_chart.manifests(repository, directory, directory, file_names)
+            inventory.sources += beside_chart.templates(repository, directory, directory, file_names)
+            chart_of_directory[directory] = directory
+            inventory.other_files += beside_chart.encrypted_files(repository, directory, names)
+            file_names = []  # all are accounted for
+            # Below a chart at the root of a repository, the subdirectories are the rest of that repository.
+            is_chart_data = not os.path.exists(Path(parent, ".git"))
         if is_chart_data:
-            chart = chart_data[Path(parent)]
-            chart_data.update((Path(parent, name), chart) for name in folders)
-            manifests = beside_chart.manifests(repository, chart, Path(parent), file_names)
+            chart = chart_of_directory[directory]
+            chart_of_directory.update((Path(parent, name), chart) for name in folders)
+            manifests = beside_chart.manifests(repository, chart, directory, file_names)
             files = (Path(parent, name) for name in file_names if name.lower().endswith(FILE_SUFFIXES))
             inventory.files += manifests
-            inventory.sources += beside_chart.templates(repository, chart, Path(parent), file_names)
+            inventory.sources += beside_chart.templates(repository, chart, directory, file_names)
             inventory.other_files += [file for file in files if file not in manifests]
-            file_names = []
+            file_names = []  # all are accounted for
         folders[:] = sorted(name for name in folders if not is_tool_directory(Path(parent, name)))
         for folder in (Path(parent, name) for name in folders):
             if folder.is_symlink() and not Path(os.path.realpath(folder)).is_relative_to(top):
                 inventory.sources.append(Source(folder, "link", _refuse_link))
-        inventory.files += filter(partial(has_only_placeholders, repository), map(Path(parent).joinpath, file_names))
+        inventory.files += filter(partial(has_only_placeholders, repository), map(directory.joinpath, file_names))
         for file in (Path(parent, name) for name in file_names if name.lower().endswith(FILE_SUFFIXES)):
             if not repository.contains(file):
                 inventory.sources.append(Source(file, "file", partial(plain.read_file, repository, file)))  # a gap
@@ -140,16 +149,20 @@ def _may_hold_objects(repository: Repository, file: Path, top: Path) -> bool:
 
 
 def _without_used(inventory: Inventory, top: Path) -> Inventory:
-    """Remove the bases and files of kustomizations. Kustomizations that use each other stay, to report the cycle."""
+    """Return the inventory without the sources and files that are deployed only through another source.
+
+    Examples are the bases and the resource files of a kustomization. Kustomizations that use each other stay, so that
+    the cycle is reported.
+    """
     users: dict[Path, list[Source]] = {}
     for source in inventory.sources:
         for path in source.inputs:
             users.setdefault(path, []).append(source)
     kept = {s for s in inventory.sources if not any(_replaces(user, s, top) for user in users.get(s.path, ()))}
-    # Only another Helmfile that is kept can stand for a Helmfile.
-    included = {path for source in kept if source.installs_charts for path in source.inputs}
+    # A Helmfile is the source that `installs_charts`. It is removed only if a Helmfile that is kept includes it.
+    in_kept_helmfiles = {path for source in kept if source.installs_charts for path in source.inputs}
     return Inventory(
-        [s for s in inventory.sources if s in kept or (s.installs_charts and s.path not in included)],
+        [s for s in inventory.sources if s in kept or (s.installs_charts and s.path not in in_kept_helmfiles)],
         [file for file in inventory.files if file not in users],
         [file for file in inventory.other_files if file not in users],
     )

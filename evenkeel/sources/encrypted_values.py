@@ -78,6 +78,8 @@ def _inspected_keys(chart_files: Mapping[str, bytes]) -> set[str]:
             actions = [_EMPTINESS_TEST.sub("", action) for action in _ACTION.findall(content.decode(errors="replace"))]
             inspecting = list(filter(_INSPECTION.search, actions))
             variables = {variable for action in inspecting for variable in _VARIABLE.findall(action)}
+            # An action is the text between {{ and }}. One that assigns an inspected variable is inspecting too.
+            # Going backwards follows a chain of assignments to its start.
             for action in reversed(actions):
                 if (binding := _BINDING.match(action)) and (binding[1] or ".") in variables:
                     inspecting.append(action)

@@ -44,7 +44,11 @@ def with_cluster_label(group: Group) -> Group:
 
 
 def without_repeats(groups: Sequence[Group]) -> list[Group]:
-    """Leave out each unnamed group that another one installs completely, from the same files."""
+    """Return the groups without each unnamed group of GitOps resources that another group installs completely.
+
+    The other group must have all of its workloads and gaps, and all of its objects from the same places in the files.
+    Of two equal groups, the earlier one stays.
+    """
     locations = {group: _locations(group) for group in groups}
     remaining = list(groups)
     for group in (group for group in reversed(groups) if group.installers and not group.label):

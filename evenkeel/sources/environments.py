@@ -145,6 +145,12 @@ def _read(paths: Sequence[Path], stdin_text: str | None, options: RenderOptions)
 
 
 def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOptions) -> list[Environment]:
+    """Return the environments that are discovered in files that are not a cluster dump, at least one.
+
+    Each chart, kustomization and directory of manifests is rendered into a part, which is a set of objects that are
+    always applied together. The parts that run in one cluster form a group, and each group becomes an environment. The
+    files of a dump among the manifests are not audited, but listed as `outside`.
+    """
     directories = [path.resolve() if path.is_dir() else path.parent.resolve() for path in paths]
     top = Path(os.path.commonpath(directories or [Path.cwd()]))
     inventories: dict[Repository, discovery.Inventory] = {}
@@ -161,30 +167,38 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
     results = [render_repository(repository, inventory, top) for repository, inventory in inventories.items()]
     parts = [split_part for result in results for part in result.parts for split_part in alternatives.split(part)]
     named_paths = [path.resolve() if path.is_dir() else path.parent.resolve() / path.name for path in paths]
-    disabled = commented_out_paths(parts) - {*named_paths, *directories}
-    parts = [part for part in parts if part.path not in disabled or _may_run_pods(part)]
+    commented_out = commented_out_paths(parts) - {*named_paths, *directories}
+    parts = [part for part in parts if part.path not in commented_out or _may_run_pods(part)]
     if stdin_text is not None:
         parts.append(_read_stdin(open_repository(top, options), top, stdin_text))
-    installed = without_repeats([with_cluster_label(group) for result in results for group in result.groups])
-    # What Flux leaves out may be proposed as report-only, which must not include what another tool installs.
-    has_flux_cluster = any(group.is_flux_cluster for group in installed)
-    apart = [part for part in parts if part.is_of_another_tool and has_flux_cluster]
-    other_groups = group_parts([part for part in parts if part not in apart], top, keep_lone_label=has_flux_cluster)
-    other_groups += group_parts(apart, top)
-    others = [followed for group in other_groups for followed in follow_installers(group)]
-    groups = [stage for group in (*installed, *others) for stage in stages.split(group)]
-    all_parts = [*parts, *(part for group in (*installed, *others) for part in group.parts)]
+    gitops_groups = without_repeats([with_cluster_label(group) for result in results for group in result.groups])
+    other_groups = _group_other_parts(
+        parts, top, has_flux_cluster=any(group.is_flux_cluster for group in gitops_groups)
+    )
+    groups = [stage for group in (*gitops_groups, *other_groups) for stage in stages.split(group)]
+    all_parts = [*parts, *(part for group in (*gitops_groups, *other_groups) for part in group.parts)]
     plain_files = {file for inventory in inventories.values() for file in inventory.files}
-    unrendered = [part for part in parts if part.is_unrendered_helmfile]
-    named = frozenset(path for part in unrendered for path in part.rendered.inputs)
-    inputs = {path for part in all_parts if part not in unrendered for path in part.rendered.inputs}
-    environments, left_out = _assemble_all(groups, named_paths)
-    read_paths = frozenset(((plain_files - named) | inputs) - left_out)
+    unrendered_helmfiles = [part for part in parts if part.is_unrendered_helmfile]
+    unrendered_inputs = frozenset(path for part in unrendered_helmfiles for path in part.rendered.inputs)
+    rendered_inputs = {path for part in all_parts if part not in unrendered_helmfiles for path in part.rendered.inputs}
+    environments, left_out_files = _assemble_all(groups, named_paths)
+    read_paths = frozenset(((plain_files - unrendered_inputs) | rendered_inputs) - left_out_files)
     dumps = sorted(os.path.relpath(file, top) for file in dump_files)
     return [
-        dataclasses.replace(environment, read_paths=read_paths, unrendered_paths=named - read_paths, outside=dumps)
+        dataclasses.replace(
+            environment, read_paths=read_paths, unrendered_paths=unrendered_inputs - read_paths, outside=dumps
+        )
         for environment in environments or [assemble(naming.WHOLE_INPUT, [])]
     ]
+
+
+def _group_other_parts(parts: Sequence[Part], top: Path, *, has_flux_cluster: bool) -> list[Group]:
+    """Group the parts that no GitOps entry point installs, and add what their own GitOps resources install."""
+    # What Flux leaves out may be proposed as report-only, which must not include what another tool installs.
+    apart = [part for part in parts if part.is_of_another_tool and has_flux_cluster]
+    groups = group_parts([part for part in parts if part not in apart], top, keep_lone_label=has_flux_cluster)
+    groups += group_parts(apart, top)
+    return [followed for group in groups for followed in follow_installers(group)]
 
 
 def _check_count(environments: int) -> None:
@@ -205,9 +219,10 @@ def _read_stdin(repository: Repository, top: Path, text: str) -> Part:
 
 
 def _assemble_all(groups: Sequence[Group], paths: Sequence[Path]) -> tuple[list[Environment], set[Path]]:
-    """Return the environments with their names and purposes. Of several, those that run no pods are left out.
+    """Return a named environment for each group, the largest first, and the files that were left out but may matter.
 
-    Also return the files of what is left out, but could affect the workloads of the others.
+    Groups that run no pods are left out, but the first group is kept if none runs any. The files are those of the
+    omitted groups that could affect the workloads of the others.
     """
     assembled = {group: assemble(naming.WHOLE_INPUT, group.parts) for group in groups}
     relevant = [group for group in groups if len(groups) == 1 or _is_relevant(assembled[group].snapshot)]
@@ -243,6 +258,7 @@ def _assemble_all(groups: Sequence[Group], paths: Sequence[Path]) -> tuple[list[
 
 def _files_beside(left_out: Sequence[Group], evaluated: Sequence[Group]) -> set[Path]:
     """Return the files that only `left_out` has, with objects that may be in the namespace of an evaluated workload."""
+    # An `unplaced` object names no namespace, so it may be applied to any. None stands for any namespace.
     namespaces = {None if obj.unplaced else obj.namespace for group in evaluated for obj in group.workloads}
     objects = (obj for group in left_out for part in group.parts for obj in part.objects)
     files = {obj.file for obj in objects if obj.unplaced or not namespaces.isdisjoint((None, obj.namespace))}

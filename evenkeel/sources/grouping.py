@@ -144,31 +144,37 @@ class _Key(NamedTuple):
 def group_parts(parts: Sequence[Part], top: Path, *, keep_lone_label: bool = False) -> list[Group]:
     """Return the groups of parts that can run together. `top` is the audited directory, which holds them all.
 
-    A lone `prod` directory is applied together with its neighbours, except with `keep_lone_label`.
+    A part is a set of objects that are always applied together, and its label is the environment that its path or
+    source names, such as `prod`. Parts are first sorted by their label and by the other signs in `_Key`, such as being
+    in an `examples` directory. Each of these sets is then split until its parts do not conflict.
+
+    If the paths name only one environment, such as a lone `prod` directory, that is applied together with its
+    neighbours, except with `keep_lone_label`.
     """
     labels = _labels(parts, top)
     is_lone = len(set(map(canonical_label, labels.values())) - {""}) <= 1 and not any(part.label for part in parts)
     if is_lone and not keep_lone_label:
         labels = dict.fromkeys(parts, "")
-    with_production_values = {part.path for part in parts if not part.plain and is_production(part.label)}
-    with_production_values |= charts_with_committed_output(parts, top)
+    charts_deployed_otherwise = {part.path for part in parts if not part.plain and is_production(part.label)}
+    charts_deployed_otherwise |= charts_with_committed_output(parts, top)
     by_key: dict[_Key, list[Part]] = defaultdict(list)
     for part in parts:
         segments = _segments(part, top)
         above_production = tuple(takewhile(lambda segment: not is_production(segment), segments))
         side = side_directory(above_production, [workload.name for workload in part.workloads])
-        side = "" if side == labels[part] == "test" else side
-        is_default = part.path in with_production_values and not part.label and not part.plain
+        if side == labels[part] == "test":  # this directory is an environment, and does not hold tests
+            side = ""
+        is_chart_default = part.path in charts_deployed_otherwise and not part.label and not part.plain
         template = "" if labels[part] or side else template_directory(segments)
-        by_key[_Key(canonical_label(labels[part]), side, part.stray, is_default, template)].append(part)
-    unnamed = by_key.get(_Key("", "", stray=False, is_chart_default=False, template_directory=""), [])
+        by_key[_Key(canonical_label(labels[part]), side, part.stray, is_chart_default, template)].append(part)
+    unlabelled = by_key.get(_Key("", "", stray=False, is_chart_default=False, template_directory=""), [])
     groups = []
-    for key, labelled in by_key.items():
-        for directory, members in _split(labelled, top):
+    for key, same_key in by_key.items():
+        for directory, members in _split(same_key, top):
             spelling = Counter(labels[part] for part in members).most_common(1)[0][0]
             label = "/".join(dict.fromkeys(filter(None, (key.side_directory, spelling))))
             path = directory if label else Path(os.path.commonpath([part.path for part in members]))
-            together = members if labelled is unnamed or key.stray else _with_workloads(members, unnamed, top)
+            together = members if same_key is unlabelled or key.stray else _with_workloads(members, unlabelled, top)
             group = Group(label, path.relative_to(top).as_posix(), together, top, _sources(members), key.side_directory)
             groups.append(replace(group, has_only_chart_defaults=key.is_chart_default))
     return groups
@@ -216,7 +222,12 @@ def _segments(part: Part, top: Path) -> tuple[str, ...]:
 
 
 def _split(parts: Sequence[Part], directory: Path) -> Iterator[tuple[Path, list[Part]]]:
-    """Split parts along the directory tree until none of those that stay together conflict."""
+    """Split the parts below `directory` into sets without conflicts, and yield each set with its directory.
+
+    The subdirectories that have no conflicting part stay together. Each other subdirectory is split in the same way. If
+    a part at `directory` itself has a conflict, each part at that path is yielded alone. Before all that, the parts
+    that conflict with a kustomization above them are set apart.
+    """
     conflicting = _find_conflicts(parts)
     if nested := _nested_rivals(parts, conflicting):
         yield from _split([part for part in parts if part not in nested], directory)
@@ -231,7 +242,10 @@ def _split(parts: Sequence[Part], directory: Path) -> Iterator[tuple[Path, list[
     for path, branch in branches.items():
         if conflicting.isdisjoint(branch):
             continue
-        yield from ((path, [part]) for part in branch) if path == directory else _split(branch, path)
+        if path == directory:
+            yield from ((path, [part]) for part in branch)
+        else:
+            yield from _split(branch, path)
 
 
 def _nested_rivals(parts: Sequence[Part], conflicting: set[Part]) -> list[Part]:

@@ -99,6 +99,9 @@ def in_namespace(documents: Iterable[Document], namespace: str) -> list[Document
 def template(repository: Repository, release: Release, *, include_crds: bool = False) -> Rendered:
     """Return the objects as Helm prints them: with hooks, and with only the namespaces that the templates set.
 
+    The result has a gap for each link that can't be read, for each enabled dependency that is missing, and for
+    encrypted values that may change how the pods run.
+
     Raises:
         SourceError: The chart can't be rendered.
     """
@@ -109,7 +112,9 @@ def template(repository: Repository, release: Release, *, include_crds: bool = F
         rendered.inputs.add(release.chart)
     if chart.is_library:
         return rendered
-    fallback = release.installed_by or Location(release.chart / "Chart.yaml" if chart.directories else release.chart)
+    fallback_location = release.installed_by or Location(
+        release.chart / "Chart.yaml" if chart.directories else release.chart
+    )
     for link in chart.unreadable:
         reason = "a link in a chart is broken or leaves the repository; if you trust it, widen --root"
         rendered.gaps.append(CoverageGap(name=repository.label(link), reason=reason, file=str(link)))
@@ -118,18 +123,18 @@ def template(repository: Repository, release: Release, *, include_crds: bool = F
     occurrences: Counter[tuple[str, str]] = Counter()
     for source, manifest, text in _parse(_run(release, chart, include_crds=include_crds)):
         kind = manifest["kind"]
-        if kind == subcharts.PLACEHOLDER_KIND:
-            rendered.gaps += _missing_dependency_gaps(release, chart, manifest, fallback)
+        if kind == subcharts.PLACEHOLDER_KIND:  # printed by the chart that stands in for a missing dependency
+            rendered.gaps += _missing_dependency_gaps(release, chart, manifest, fallback_location)
         else:
             location = _template_location(repository, chart, source, kind, occurrences[source, kind])
             is_schema = kind == "CustomResourceDefinition"  # too large to parse twice, and no fix changes one
             duplicates = frozenset() if is_schema else duplicate_keys(text)
-            rendered.documents.append(Document(manifest, location or fallback, layers, duplicates))
+            rendered.documents.append(Document(manifest, location or fallback_location, layers, duplicates))
         occurrences[source, kind] += 1
     values = [*release.values, *_defaults(chart, ENCRYPTED_PREFIX.encode())]
     values += encrypted_values.unknown_layers(release.set_string_values)
     if encrypted_values.may_decide(values, chart.files, rendered.documents):
-        file = (release.editable.location if release.editable else fallback).file
+        file = (release.editable.location if release.editable else fallback_location).file
         rendered.gaps.append(CoverageGap(name=f"values of {release.name}", reason=unresolved.ENCRYPTED, file=str(file)))
     return rendered
 

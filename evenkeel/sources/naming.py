@@ -23,18 +23,22 @@ _MAX_JOINED_DIRECTORIES = 3
 
 
 def name_groups(groups: Sequence[Group], purposes: Sequence[Purpose]) -> list[str]:
-    """Return a distinct name for each group: its label or its directory, and as much of its path as sets it apart.
+    """Return a distinct name for each group, which is the manifests of one environment.
 
-    Where names collide, the group that matters most keeps the short one.
+    Each group has three possible names (see `_choices`), and gets the first one that is free. If several groups want
+    the same name, the one that matters most gets it. If they matter equally, they all try their next name. A group that
+    has run out of names gets a number.
     """
     if len(groups) == 1:
         return [_with_label(groups[0].path, groups[0].label)]
+    # The lowest rank matters most: the purpose decides, and then whether GitOps resources install the group.
     ranks = [(purpose, not group.gitops) for group, purpose in zip(groups, purposes, strict=True)]
     deployed = [group for group, purpose in zip(groups, purposes, strict=True) if purpose is Purpose.DEPLOYED]
     choices = [_choices(group, deployed) for group in groups]
     installed_directories = {parent for group in deployed for file in group.files for parent in Path(file).parents}
     for index, group in enumerate(groups):
         if purposes[index] is Purpose.NOT_INSTALLED and _shares_directory(group, installed_directories):
+            # The bare directory name would suggest that nothing in that directory is installed.
             _, located, by_file = choices[index]
             choices[index] = [f"other files in {located}"] * 2 + [by_file]
     names: dict[int, str] = {}
@@ -42,7 +46,8 @@ def name_groups(groups: Sequence[Group], purposes: Sequence[Purpose]) -> list[st
         wanted = {index: names_by_level[level] for index, names_by_level in enumerate(choices) if index not in names}
         claims = Counter((name, ranks[index]) for index, name in wanted.items())
         for index in sorted(wanted, key=ranks.__getitem__):
-            if claims[wanted[index], ranks[index]] == 1 and wanted[index] not in names.values():
+            is_tied = claims[wanted[index], ranks[index]] > 1
+            if not is_tied and wanted[index] not in names.values():
                 names[index] = wanted[index]
     for index in (index for index in range(len(groups)) if index not in names):
         numbered = (f"{choices[index][-1]}-{number}" for number in range(1, 2 * len(groups) + 1))
@@ -74,13 +79,18 @@ def _is_overlay_of_one_application(group: Group, deployed: Sequence[Group]) -> b
 
 
 def _choices(group: Group, deployed: Sequence[Group]) -> list[str]:
-    """Return the names that a group could have, the shortest first."""
+    """Return the three names that a group could have, from the shortest to the most specific.
+
+    The first is usually its label, which is an environment's name such as `prod`, or else its path. The second is its
+    directory, and the third is its first file. Both also show the label, as in `apps/web (prod)`.
+    """
     short = _with_label(group.path, group.label) if group.label else _declared_label(group) or group.path
     if group.label and (group.is_remote_cluster or group.is_flux_cluster):
         short = group.label
+    # `prod` would be a misleading name for `apps/web/prod` if the other applications are in other groups.
     is_too_general = short == Path(group.directory).name and _is_overlay_of_one_application(group, deployed)
     if not group.label and group.parts[0].kind == helm_chart.KIND and _runs_only_production(group):
-        short = stage_word(group.production_namespaces[0])
+        short = stage_word(group.production_namespaces[0])  # such as `prod` for a chart that runs in `shop-prod`
     elif short == WHOLE_INPUT or is_too_general:
         short = _unlabelled(group)
     located = _with_label(_unlabelled(group), group.label)

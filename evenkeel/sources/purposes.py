@@ -58,6 +58,11 @@ def _reason(group: Group, purpose: Purpose) -> str:
 
 
 def _find_purposes(groups: Sequence[Group]) -> list[Purpose]:
+    """Return the purpose of each group, which is the manifests of one environment.
+
+    The rules apply in turn: samples and unused values files, groups that nothing installs, bases and templates, and
+    finally pre-production stages. Each step considers only the groups that are left. The rest count as deployed.
+    """
     purposes = {group: Purpose.SAMPLE for group in groups if _is_sample(group)}
     purposes |= {group: Purpose.NOT_INSTALLED for group in groups if _has_only_unused_values(group)}
     remaining = [group for group in groups if group not in purposes]
@@ -66,6 +71,7 @@ def _find_purposes(groups: Sequence[Group]) -> list[Purpose]:
     purposes |= {group: Purpose.SAMPLE for group in remaining if _is_starting_point(group, remaining)}
     remaining = [group for group in groups if group not in purposes]
     deployed = [group for group in remaining if not is_pre_production(_description(group))]
+    # A group has only chart defaults if the chart also has values for production, or if its output is committed.
     deployed_charts = {part.path for group in groups if group.has_only_chart_defaults for part in group.parts}
     in_production = {namespace for group in deployed for namespace in group.production_namespaces}
     for group in remaining:
@@ -91,7 +97,12 @@ def _is_sample(group: Group) -> bool:
 
 
 def _not_installed(groups: Sequence[Group]) -> list[Group]:
-    """Return the groups that the repository's own GitOps resources or kustomizations leave out."""
+    """Return the groups that the repository's own GitOps resources or kustomizations leave out.
+
+    A group is left out if it lies outside the repository's Flux clusters, if a kustomization above it does not list its
+    files, or if GitOps resources install the same workloads from other files. Without a Flux cluster, a group that has
+    more workloads than all installed groups together is not returned.
+    """
     cluster_paths = {group.path for group in groups if group.is_flux_cluster}
 
     def is_left_out(group: Group) -> bool:
@@ -106,8 +117,9 @@ def _not_installed(groups: Sequence[Group]) -> list[Group]:
     # Production may be deployed by other means, and a kustomization may list only a corner of its directory.
     if not any(is_production(_description(group)) for group in installed):
         left_out = [group for group in left_out if not is_production(_description(group))]
-    size = sum(len(group.components) for group in installed)
-    return [group for group in left_out if len(group.components) <= size or (cluster_paths and size)]
+    installed_size = sum(len(group.components) for group in installed)
+    is_run_by_flux = bool(cluster_paths) and installed_size > 0
+    return [group for group in left_out if len(group.components) <= installed_size or is_run_by_flux]
 
 
 def _has_only_helm_releases(group: Group) -> bool:
@@ -123,7 +135,12 @@ def _is_replaced(group: Group, groups: Sequence[Group]) -> bool:
 
 
 def _is_starting_point(group: Group, groups: Sequence[Group]) -> bool:
-    """Return whether the group is what others are made from: a chart's defaults, a base or a template."""
+    """Return whether the group is what others are made from: a chart's defaults, a base or a template.
+
+    A template directory counts only if it has no more workloads (`components`) than the named and GitOps environments
+    together. A `base` directory counts only if some overlay is not pre-production, and the overlays either repeat all
+    of its workloads or read its files.
+    """
     if group.gitops or is_production(_description(group)):
         return False
     if group.has_only_chart_defaults:
@@ -132,11 +149,11 @@ def _is_starting_point(group: Group, groups: Sequence[Group]) -> bool:
     segments = Path(group.directory).parts
     if template_directory(segments):
         return len(group.components) <= sum(len(other.components) for other in others if other.label or other.gitops)
-    base = next((index for index, segment in enumerate(segments, 1) if segment in ("base", "bases")), 0)
+    base_depth = next((depth for depth, segment in enumerate(segments, 1) if segment in ("base", "bases")), None)
     overlays = [other for other in others if other.label or is_production(other.directory)]
-    if not base or all(is_pre_production(_description(overlay)) for overlay in overlays):
+    if base_depth is None or all(is_pre_production(_description(overlay)) for overlay in overlays):
         return False
-    base_directory = group.top.joinpath(*segments[:base])
+    base_directory = group.top.joinpath(*segments[:base_depth])
     inputs = (path for overlay in overlays for part in overlay.parts for path in part.rendered.inputs)
     components = {name for overlay in overlays for name in overlay.components}
     is_repeated = bool(group.components) and group.components <= components
@@ -146,15 +163,18 @@ def _is_starting_point(group: Group, groups: Sequence[Group]) -> bool:
 def _precedes(group: Group, deployed: Sequence[Group]) -> bool:
     """Return whether a group that is named like pre-production can be an earlier stage of the `deployed` groups.
 
-    The result is false for a utility that shares too few workloads with them, and also if the production cluster is
-    still nearly empty.
+    It can if they also run at least a quarter of its workloads. Workloads are compared by their `components`, which are
+    their names without words such as `dev`. It also can if its path names a plain stage, such as `dev`, and production
+    has at least as many workloads as it has.
     """
     components = {name for other in deployed for name in other.components}
     sources = {(workload.file, workload.line) for other in deployed for workload in other.workloads}
+    # A workload from the same manifest is shared even under another name.
     renamed = {
         without_stage(workload.name) for workload in group.workloads if (workload.file, workload.line) in sources
     }
     programs = {program_of(workload) for other in deployed for workload in other.workloads}
+    # A workload with an image that no deployed group runs is not shared, even under the same name.
     namesakes = {
         without_stage(workload.name)
         for workload in group.workloads

@@ -45,6 +45,10 @@ def reconcile(
 ) -> dict[str, Rendered]:
     """Return `documents` and all that they install, by destination. A resource that can't be rendered is a gap.
 
+    A destination is a cluster. GitOps resources are rendered in rounds, because each may install further ones. One that
+    refers to an object that has not been rendered yet is `waiting`, and is tried again after others have made progress.
+    When only waiting resources are left, those that should come first get a `final` attempt, in which they can't wait.
+
     `known_elsewhere` returns objects of the repository that a resource may refer to if its cluster lacks them.
     `prerequisites` returns what else a cluster with the given objects must hold, which is then installed too.
     """
@@ -59,14 +63,15 @@ def reconcile(
         contexts = {name: Context(repository, [*fallback, *clusters.documents(name)], final) for name, _ in batch}
         results = in_parallel(partial(_install, contexts), batch)
         pending = []
-        finished = set(map(id, batch))
-        waiting = [item for item in waiting if id(item) not in finished]
+        attempted = set(map(id, batch))
+        waiting = [item for item in waiting if id(item) not in attempted]
         for (destination, resource), result in zip(batch, results, strict=True):
             if result is None:
                 waiting.append((destination, resource))
             for rendered in result or ():
                 pending += clusters.add_rendered(rendered.destination or destination, rendered)
-        if not pending and any(result is not None for result in results):
+        has_progressed = any(result is not None for result in results)
+        if not pending and has_progressed:
             pending = waiting  # what they lack may have been rendered meanwhile
             waiting = []
         if not pending and not waiting:

@@ -45,12 +45,17 @@ class RenderedRepository:
 def render_repository(repository: Repository, inventory: Inventory, top: Path) -> RenderedRepository:
     """Render everything in the inventory. `top` is the audited directory, relative to which groups are named.
 
+    A source is something to render, such as a chart or a kustomization, and a part holds its rendered objects. A part
+    whose GitOps resources install other paths is an entry point. Together with all that it installs, it becomes one or
+    more groups (environments) of the result. The parts that nothing installs are returned separately.
+
     Raises:
         LimitError: The manifests exceed a limit.
     """
     manifest_files = inventory.files
     loose_files = [*inventory.files, *inventory.other_files]
     if any(_file_mentions_installer(repository, file) for file in inventory.files):
+        # A directory of plain manifests may be an entry point too, so each one becomes a source.
         inventory = Inventory([*inventory.sources, *_directory_sources(repository, inventory.files)])
     result = RenderedRepository()
     targets = _scan_targets(repository, inventory.sources)
@@ -65,6 +70,8 @@ def render_repository(repository: Repository, inventory: Inventory, top: Path) -
         result.groups += _follow_outermost(group_parts(entry_points, top), source_of_part, chart_sources, bootstraps)
         done = {*sources, *_installed_sources(targets, result.installed)}
         targets = {source: patterns for source, patterns in targets.items() if source not in done}
+
+    # What is already installed, or is an input of another part, must not be evaluated a second time.
     installed = result.installed | {
         path for part in result.parts if part.installs_charts for path in part.rendered.inputs
     }
@@ -74,6 +81,8 @@ def render_repository(repository: Repository, inventory: Inventory, top: Path) -
         part.is_unused_variant = part.kind == helm_chart.KIND and part.path in installed
     result.parts += read_directories(repository, [file for file in inventory.files if file not in used])
     result.parts = [part for part in result.parts if not part.only_configures_tools]
+
+    # Files that nothing has used may still affect the cluster, so they are reported as gaps.
     result.parts += unused_files.embedded_workloads(repository, [f for f in manifest_files if f not in used])
     result.parts += unused_files.encrypted(repository, [file for file in loose_files if file not in used])
     if _may_have_unapplied_values(repository, inventory, result):
@@ -128,34 +137,40 @@ def _may_have_unapplied_values(repository: Repository, inventory: Inventory, res
 
 
 def follow_installers(group: Group, chart_sources: _ChartSources | None = None) -> list[Group]:
-    """Return the group with all that its GitOps resources install, and one more group for each other cluster."""
+    """Return the group with all that its GitOps resources install, and one more group for each other cluster.
+
+    A group is the manifests of one environment. It may borrow two kinds of Flux resources from elsewhere in the
+    repository: sources of charts that it refers to, and Kustomizations that it depends on. The result records their
+    files as `borrowed_files`, and the other GitOps resources in those files as `skipped`.
+    """
     if not group.installers:
         return [group]
     repository = group.parts[0].repository
     prerequisites = Prerequisites(repository)
-    offered: list[Document] = []
-    added: list[Document] = []
+    offered_sources: list[Document] = []
+    added_prerequisites: list[Document] = []
 
     def known_elsewhere() -> Sequence[Document]:
-        offered.extend(chart_sources() if chart_sources else _chart_sources(repository))
-        return offered
+        offered_sources.extend(chart_sources() if chart_sources else _chart_sources(repository))
+        return offered_sources
 
     def missing_from(documents: Sequence[Document]) -> Sequence[Document]:
         missing = prerequisites.missing_from(documents) if replace(group, gitops=True).is_flux_cluster else []
-        added.extend(missing)
+        added_prerequisites.extend(missing)
         return missing
 
     clusters = with_installed(group.parts, known_elsewhere, missing_from)
     lacking = _lacking_sources([document for part in clusters.values() for document in part.rendered.documents])
-    borrowed = [*added, *(document for document in offered if (document.kind, document.name) in lacking)]
-    files = frozenset(document.location.file for document in borrowed)
-    beside = {
+    borrowed_sources = [document for document in offered_sources if (document.kind, document.name) in lacking]
+    files = frozenset(document.location.file for document in (*added_prerequisites, *borrowed_sources))
+    installers_in_files = {
         document.reference
         for file in files
         for document in plain.read_file(repository, file).documents
         if is_installer(document)
     }
-    skipped = (*group.skipped, *sorted(beside - {document.reference for document in (*added, *group.installers)}))
+    followed = {document.reference for document in (*added_prerequisites, *group.installers)}
+    skipped = (*group.skipped, *sorted(installers_in_files - followed))
     local = replace(group, parts=[clusters.pop(LOCAL)], entry_point=group.parts, borrowed_files=files, skipped=skipped)
     return [local, *(replace(local, label=name, parts=[part], destination=name) for name, part in clusters.items())]
 
@@ -220,7 +235,10 @@ def _scan_targets(repository: Repository, sources: Sequence[Source]) -> dict[Sou
 def _next_sources(repository: Repository, targets: Mapping[Source, set[str]], bootstraps: set[Source]) -> list[Source]:
     """Return the sources to render next: those that no other source seems to install.
 
-    If there are none, return the sources that install themselves, or else all sources. The fallback is needed because
+    `targets` has, for each source that is left, the path patterns that its GitOps resources install. The `bootstraps`
+    are clusters that `flux bootstrap` has set up. They are returned even if another source installs them.
+
+    If no source qualifies, return those that install themselves, or else all sources. The fallback is needed because
     clusters that share a bootstrap with a variable in its path all seem to install each other.
     """
     installers: dict[str, set[Source]] = defaultdict(set)
@@ -236,12 +254,12 @@ def _next_sources(repository: Repository, targets: Mapping[Source, set[str]], bo
     self_installing = []
     for source in targets:
         path = repository.label(source.path)
-        claimants = {
+        installed_by = {
             installer for pattern in installers if is_targeted(path, [pattern]) for installer in installers[pattern]
         }
-        if claimants <= {source} or source in bootstraps:
+        if installed_by <= {source} or source in bootstraps:
             not_targeted.append(source)
-        elif source in claimants:
+        elif source in installed_by:
             self_installing.append(source)
     return not_targeted or self_installing or list(targets)
 

@@ -52,6 +52,12 @@ def _satisfies_all(key: Order, text: str) -> bool:
 
 
 def _compare(key: Order, operator: str, numbers: list[int], prerelease: str) -> bool:
+    """Return whether the version with the sort key `key` satisfies one comparison, such as `>=1.2` or `^1.2.3`.
+
+    `numbers` and `prerelease` are the version in the comparison. Missing numbers are wildcards, so 1.2.7 equals `1.2`.
+    `~` allows later versions with the same major and minor number. `^` allows later versions that keep the numbers up
+    to and including the first one that is not zero.
+    """
     bound = _order(numbers, prerelease)
     equal = key == bound if len(numbers) == 3 else key >= bound and _starts_with(key, numbers)
     if operator in ("~", "~>"):
@@ -61,7 +67,8 @@ def _compare(key: Order, operator: str, numbers: list[int], prerelease: str) -> 
         return key >= bound and _starts_with(key, numbers[:fixed])
     if equal:
         return operator not in ("!=", "<", ">")
-    return operator == "!=" or (">" if key > bound else "<") in operator
+    direction = ">" if key > bound else "<"
+    return operator == "!=" or direction in operator
 
 
 def _starts_with(key: Order, numbers: list[int]) -> bool:

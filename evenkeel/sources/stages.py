@@ -22,9 +22,9 @@ from evenkeel.sources.model import Document, Overlay
 def split(group: Group) -> Iterator[Group]:
     """Yield the group without its pre-production namespaces, and then one group for each pre-production stage.
 
-    A namespace is split off if its name or its overlays suggest pre-production, and a namespace without such a sign
-    runs some of the same workloads and images. Every resulting group keeps the gaps, because a gap may belong to any of
-    them.
+    A group is the manifests of one environment. A namespace is split off if its name or its overlays suggest
+    pre-production, and a namespace without such a sign runs some of the same workloads and images. Every resulting
+    group keeps the gaps (the input that could not be rendered), because a gap may belong to any of them.
     """
     if group.side_directory or is_pre_production(group.label):
         yield group
@@ -37,23 +37,25 @@ def split(group: Group) -> Iterator[Group]:
         namespace: _stage(namespace, {_source_label(group, documents.get(id(workload))) for workload in workloads})
         for namespace, workloads in by_namespace.items()
     }
-    names = {
+    apps = {
         namespace: {(without_stage(workload.name), program_of(workload)) for workload in workloads}
         for namespace, workloads in by_namespace.items()
     }
-    later = {name for namespace in names if not is_pre_production(stages[namespace]) for name in names[namespace]}
-    early = [
+    later_stage_apps = {
+        app for namespace in apps if not is_pre_production(stages[namespace]) for app in apps[namespace]
+    }
+    split_off = [
         namespace
-        for namespace in names
-        if is_pre_production(stages[namespace]) and not later.isdisjoint(names[namespace])
+        for namespace in apps
+        if is_pre_production(stages[namespace]) and not later_stage_apps.isdisjoint(apps[namespace])
     ]
     if is_production(group.label):  # what a production cluster runs is never pre-production
-        early = []
-    remaining = [stage for namespace, stage in stages.items() if namespace not in early]
-    rest = _without(group, early, group.label or (_cluster_stage(remaining) if group.gitops else ""))
-    yield replace(rest, namespaces=tuple(f"!{namespace}" for namespace in early))
+        split_off = []
+    remaining_stages = [stage for namespace, stage in stages.items() if namespace not in split_off]
+    rest = _without(group, split_off, group.label or (_cluster_stage(remaining_stages) if group.gitops else ""))
+    yield replace(rest, namespaces=tuple(f"!{namespace}" for namespace in split_off))  # `!` excludes a namespace
     by_stage: dict[str, list[str]] = defaultdict(list)
-    for namespace in early:
+    for namespace in split_off:
         by_stage[canonical_label(stages[namespace])].append(namespace)
     for namespaces in by_stage.values():
         stage = stages[namespaces[0]]

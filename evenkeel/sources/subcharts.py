@@ -73,7 +73,11 @@ class _Assembler:
         return ChartFiles(chart_files.read(Repository(path.resolve()), path, self.quota).contents)
 
     def add(self, chart: ChartFiles, target: str, prefixes: list[str]) -> None:
-        """Add a chart at the path `target`. It has several `prefixes` if it is installed under several aliases."""
+        """Add the files of a chart to the result at the path `target`, and then its subcharts, recursively.
+
+        The subcharts are those bundled in `charts/`, and the declared dependencies that are not bundled. `prefixes` are
+        the paths by which Helm names the chart's templates, such as `shop/charts/redis`, with one for each alias.
+        """
         if target.count("/charts/") > _MAX_DEPTH:
             raise SourceError(f"charts depend on each other more than {_MAX_DEPTH} levels deep; remove the cycle")
         self.result.unreadable += chart.unreadable

@@ -39,11 +39,8 @@ def self_contained(content: bytes) -> bytes:
         is_bundle = any(
             _is_external(subschema, key) for subschema in mappings if subschema is not schema for key in _IDENTIFIERS
         )
-        if (
-            is_bundle
-            or not isinstance(schema, dict)
-            or any(_NOT_MONOTONIC & subschema.keys() for subschema in mappings)
-        ):
+        may_become_stricter = any(_NOT_MONOTONIC & subschema.keys() for subschema in mappings)
+        if is_bundle or not isinstance(schema, dict) or may_become_stricter:
             return b"{}"
         schema[_ANYTHING] = {}
     for subschema, key in references:

@@ -93,19 +93,20 @@ def _selected(selector: PodSelector, namespace: str, run: Settings, app: str | N
 
 
 def _selectable(pods: list[Pod], selector: PodSelector) -> list[Pod]:
-    """Return the pods that a fault may hit.
+    """Return the pods that a fault may hit: those that no active fault hits, and that are safe to choose by label.
 
     Raises `NoVictimError` if none is left for `one_pod`, or if any pod is excluded for `all_pods`.
     """
     footprints = [footprint for run in runs_in_effect() for footprint in run.injection.footprints]
     reasons = {
         pod.name: "is hit by another fault"
-        if any(lost.takes(pod) for lost in footprints)
+        if any(footprint.takes(pod) for footprint in footprints)
         else aim.why_not_selectable(pod)
         for pod in pods
     }
     selectable = [pod for pod in pods if not reasons[pod.name]]
-    if len(selectable) < (len(pods) if selector.takes_all else 1):
+    required = len(pods) if selector.takes_all else 1
+    if len(selectable) < required:
         listed = join_truncated([f"{name} {reason}" for name, reason in reasons.items() if reason])
         raise NoVictimError(f"of the pods with {selector.labels}, {listed}; narrow the labels, add app=, or name a pod")
     return selectable

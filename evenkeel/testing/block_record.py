@@ -82,7 +82,9 @@ class BlockRecord:
     def publish(self, item: pytest.Item, clients: Sequence[Client]) -> None:
         """Judge the closed block with the clients' calls and the test's outcome, and attach the entry to `item`.
 
-        The entry is one dict that is updated in place, so pytest's earlier reports see later changes too.
+        A block is a `with chaos.fault(...)` statement, and nothing happens while it is still open. It is judged again
+        only if its history has changed since the last call. The entry is one dict that is updated in place, so pytest's
+        earlier reports see later changes too.
         """
         if self.closed is None:
             return

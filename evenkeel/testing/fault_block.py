@@ -108,20 +108,22 @@ class FaultBlock:
         """
         __tracebackhide__ = True
         run = self._run
-        if self.times.proven == NEVER or self.times.rollback_started < NEVER:
+        is_in_place = self.times.proven < NEVER and self.times.rollback_started == NEVER
+        if not is_in_place:
             raise RuntimeError(f"{self} is not in place; wait for the recovery within its block, after its start")
-        limits = run.experiment.observe_s
-        shortest_s, timeout_s = limits if within_s is None else (0, within_s)
-        is_held_up = run.experiment.target in run.fault.retried_targets
+        default_limits = run.experiment.observe_s
+        shortest_s, timeout_s = default_limits if within_s is None else (0, within_s)
+        waits_for_test = run.experiment.target in run.fault.retried_targets  # such as a blocked drain
         since = self.times.injection_finished if within_s is None else self.times.injected
-        deadline = (run.clock.now() if is_held_up else since) + timeout_s
+        deadline = (run.clock.now() if waits_for_test else since) + timeout_s
+        # The block reads its shortest and longest wait from the experiment, so they are replaced for this one call.
         run.experiment = replace(run.experiment, observe_s=(shortest_s, deadline - self.times.injection_finished))
         self._block.wait_for_recovery()
-        run.experiment = replace(run.experiment, observe_s=limits)
-        steps = recovery_steps(run.fault.observers, run.observed)
-        missing = [step.description for step in steps if step.poller and (step.at or NEVER) > deadline]
+        run.experiment = replace(run.experiment, observe_s=default_limits)
+        required_steps = [step for step in recovery_steps(run.fault.observers, run.observed) if step.poller]
+        missing = [step.description for step in required_steps if (step.at or NEVER) > deadline]
         # If no required step has a recorded time, the recovery is only known to have happened by now.
-        seen = self.times.injection_finished if any(step.poller for step in steps) else run.clock.now()
+        seen = self.times.injection_finished if required_steps else run.clock.now()
         is_seen_too_late = within_s is not None and seen > deadline
         if missing or not run.recovered or is_seen_too_late:
             awaited = "; ".join(missing) or "Kubernetes' reaction, such as a failed probe or a finished rollout"
@@ -145,8 +147,9 @@ def entered(
 ) -> Iterator[FaultBlock]:
     """Run a test's code within `block`, and fail the test unless the fault was proven and has ended without problems.
 
-    If the test's code raises an exception, that exception is the failure, and the block's own problems are added to it
-    as a note. The context manager `recording` is entered around the block.
+    A block prepares a fault, injects it if `start` is true, and rolls it back at the end. A fault is proven once it has
+    been seen to take effect. If the test's code raises an exception, that exception is the failure, and the block's own
+    problems are added to it as a note. The context manager `recording` is entered around the block.
     """
     __tracebackhide__ = True
     block.run.has_test_code = True
@@ -160,7 +163,8 @@ def entered(
             _complete(block, clients)
     except (pytest.skip.Exception, pytest.xfail.Exception):
         # A skip must not hide what went wrong, such as a rollback that failed.
-        if not (block.run.problems or block.run.trigger or block.conclusion().result().verdict == Verdict.FAIL):
+        has_gone_wrong = block.run.problems or block.run.trigger or block.conclusion().result().verdict == Verdict.FAIL
+        if not has_gone_wrong:
             raise
     except BaseException as error:
         if problem := _problem(block):

@@ -43,7 +43,8 @@ class ProbeClient(Client):
     def _start(self, *, disturbed: bool) -> float:
         """Start the probe pod, and wait until each request has succeeded once, or under a fault has ended once.
 
-        Return the monotonic time from which calls count.
+        A request, such as `GET /`, is repeated on a schedule, and each repetition is a call. Return the monotonic time
+        from which calls count: just after this wait, or from the start if a fault is already in effect (`disturbed`).
         """
         __tracebackhide__ = True
         try:
@@ -57,7 +58,10 @@ class ProbeClient(Client):
             counted = ([call for call in request.history.calls if call.ok or disturbed] for request in sender.series())
             return [calls[0].end if calls else NEVER for calls in counted]
 
-        if not wait_until(lambda: max(first_ends()) < NEVER, self._patience_s):
+        def is_warmed_up() -> bool:
+            return max(first_ends()) < NEVER
+
+        if not wait_until(is_warmed_up, self._patience_s):
             errors = outages.describe_failures(self._recorded().calls) or "no response"
             pytest.fail(f"client {self.name} does not work: {errors}\nIt must succeed once before its block begins.")
         return sender.started if disturbed else nextafter(max(first_ends()), NEVER)
@@ -79,7 +83,11 @@ class ProbeClient(Client):
         return self._stack.enter_context(sending)
 
     def _recorded(self) -> CallHistory:
-        """Return the calls of all requests so far as one history. This also updates `_sent`."""
+        """Return the calls of all requests so far as one history, with each call cut off at its request's timeout.
+
+        The history ends where the shortest of the requests' histories ends. The uncut calls are also stored in `_sent`,
+        from which `_service_result` decides whether the Service was tested.
+        """
         series = self._sender.series() if self._sender else []
         self._sent = [Sent(request.target, request.history.calls) for request in series]
         histories = [request.history for request in series]

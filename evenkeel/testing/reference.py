@@ -60,9 +60,11 @@ def _class(title: str, cls: type) -> Iterator[str]:
     attributes = []
     methods: list[str] = []
     for node, following in pairwise([*body, ast.Pass()]):
+        # An attribute's docstring is the string in the statement that follows it.
         text = ast.literal_eval(following.value) if isinstance(following, ast.Expr) else ""
         if isinstance(node, ast.Assign):
             name = ast.unparse(node.targets[0])
+            # `Named` is a descriptor that calls a method, so the attribute has that method's return type.
             if isinstance(named := vars(cls).get(name), Named):
                 attributes.append(_attribute(name, _definition(named.method).returns, f"(`{named.name}`) {text}"))
         elif isinstance(node, ast.AnnAssign) and not (name := ast.unparse(node.target)).startswith("_"):

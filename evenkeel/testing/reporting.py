@@ -121,7 +121,11 @@ class Reporting:
     def pytest_runtest_makereport(
         self, item: pytest.Item, call: pytest.CallInfo[None]
     ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
-        """Record the test's outcome in the blocks that it relied on, and add their timeline to a failure's report."""
+        """Record the test's outcome in the blocks that it relied on, and add their timeline to a failure's report.
+
+        A block is a `with chaos.fault(...)` statement. A test relies on every block that is still open, on those that
+        it has opened itself, and on those of its fixtures. pytest calls this hook after setup, call and teardown.
+        """
         fixtures = getattr(item, "fixturenames", ())
         records = [record for record in self._records if record.closed is None or record.fixture in ("", *fixtures)]
         if call.excinfo is not None and "chaos" in fixtures and not item.config.getoption("fulltrace", default=False):
@@ -135,6 +139,7 @@ class Reporting:
             if record.closed is not None and record.attachments is None:
                 record.attachments = attachments.read(record.run, record.closed, with_logs=self._with_logs)
             record.publish(item, self._clients)
+            # After the teardown, no later test can change the result, unless a fixture still holds the block.
             if report.when == "teardown" and record.closed is not None and not record.fixture:
                 with progress.reporting_to(self._write):
                     record.annotate()

@@ -109,8 +109,8 @@ def test_sidecars_start_first_and_stop_last(mesh: Mesh, snapshot: Snapshot, expe
     istio-proxy container; host-network pods and gateways are skipped. A native sidecar (an init container with
     restartPolicy Always) starts first and stops last. Otherwise the proxy must be the first container, with a postStart
     hook that the others wait for, and with a preStop hook or EXIT_ON_ZERO_ACTIVE_CONNECTIONS so that it stops after
-    them. Each workload gets at most one finding, for its first pod. Namespaces in ambient mode have no sidecars, and
-    the report notes them.
+    them. A workload gets one finding for each problem, on the first pod that has it. Namespaces in ambient mode have no
+    sidecars, and the report notes them.
     """
     reported: set[tuple[object, str]] = set()
     for pod in mesh.list_objects(Pod):
@@ -120,7 +120,8 @@ def test_sidecars_start_first_and_stop_last(mesh: Mesh, snapshot: Snapshot, expe
             expect.note(f"namespace {pod.namespace} is in the mesh without sidecars (ambient)")
             continue
         names = [container.name for container in pod.spec.containers or ()]
-        if names == [PROXY_CONTAINER] or not mesh.injects_sidecar(pod.namespace, pod.metadata, pod.spec.host_network):
+        is_gateway = names == [PROXY_CONTAINER]
+        if is_gateway or not mesh.injects_sidecar(pod.namespace, pod.metadata, pod.spec.host_network):
             continue
         problem, path = _sidecar_problem(pod, names)
         workload = indexes.owner_of(snapshot, pod) or pod.name

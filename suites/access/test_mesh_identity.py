@@ -91,9 +91,9 @@ def test_strict_mutual_tls(mesh: Mesh, snapshot: Snapshot, profile: Profile, exp
 def test_principals_exist(mesh: Mesh, workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
     """Each exact principal in the sources of an AuthorizationPolicy in scope must have the form
     DOMAIN/ns/NAMESPACE/sa/NAME and name an existing ServiceAccount. The account default always exists. In manifests, an
-    account also counts as existing if a workload runs as it, or if an IstioOperator creates it for a gateway. Each
-    exact namespace must exist too. Patterns with * and other trust domains are skipped, and so are namespaces that the
-    manifests don't describe.
+    account also counts as existing if a workload runs as it, or if an IstioOperator creates it for a gateway. On a
+    cluster, each exact namespace must exist too. Patterns with * and other trust domains are skipped, and so are
+    namespaces that the manifests don't describe.
     """
     accounts = {account.key for account in snapshot.list_objects(ServiceAccount)}
     if not snapshot.live:

@@ -74,7 +74,11 @@ def _check_destination_rules(host: str, rules: list[DestinationRule], expect: Ex
 
 
 def _check_virtual_services(mesh: Mesh, expect: Expect) -> None:
-    """Check that no VirtualService conflicts with an older one for the same host and gateway."""
+    """Check that no VirtualService conflicts with an older one for the same host and gateway.
+
+    For traffic inside the mesh, any two of them conflict. For a gateway, they conflict only if both have a route for
+    all requests. One that is exported only to its own namespace is compared only with others like it in that namespace.
+    """
     first_by_host: dict[tuple[str, str, str], VirtualService] = {}
     for virtual_service in sorted(mesh.list_objects(VirtualService), key=_creation_time):
         spec = virtual_service.typed_spec

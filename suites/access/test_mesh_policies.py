@@ -105,9 +105,11 @@ def _ejection_delay_problem(detection: OutlierDetection, profile: Profile) -> tu
 def _ejection_limit_problem(
     detection: OutlierDetection, mesh: Mesh, service: Service, policy: EffectivePolicy
 ) -> tuple[str, int | None, str]:
-    """Return a field, its value, and the reason why the percentages never allow an ejection.
+    """Return a field, its value, and the reason why outlier detection can never eject an endpoint of the Service.
 
-    The reason is empty if an endpoint can be ejected, if there is only one endpoint, or if their number is unknown.
+    That happens if maxEjectionPercent amounts to less than one endpoint, or if one ejection would leave fewer than
+    minHealthPercent. The endpoints are the Ready pods on a cluster, and the replicas in manifests. The reason is empty
+    if an endpoint can be ejected, if there is only one endpoint, or if their number is unknown.
     """
     if mesh.snapshot.live:
         count = sum(pod.ready and _in_subset(policy.subset, pod.labels) for pod in mesh.services.pods(service))
@@ -118,7 +120,7 @@ def _ejection_limit_problem(
         count = (
             sum(workload.effective_replicas for workload in workloads)
             if all(workload.replicated for workload in workloads)
-            else 0
+            else 0  # unknown, as for a DaemonSet
         )
     configured = detection.max_ejection_percent
     min_health_percent = detection.min_health_percent

@@ -68,11 +68,15 @@ def _destinations(virtual_service: VirtualService) -> Iterator[tuple[str, Destin
 def _check_destination(
     mesh: Mesh, virtual_service: VirtualService, path: str, destination: Destination, expect: Expect
 ) -> None:
-    """Check that the destination's host, port and subset exist."""
+    """Check that the destination's host, port and subset exist.
+
+    In manifests, a missing host is only unknown if an operator may create its Service, or if it is outside the cluster,
+    because its ServiceEntry may be defined elsewhere. A host in a namespace that the manifests don't describe is noted.
+    """
     snapshot = mesh.snapshot
     declared_host = destination.host
     host = qualified_host(declared_host, virtual_service.namespace)
-    key = service_key(host)
+    key = service_key(host)  # (namespace, name), or None for a host outside the cluster
     if key is not None and not covers_namespace(snapshot, key[0]):
         expect.note(
             f"{virtual_service.reference}: {declared_host} was not checked: "
@@ -126,7 +130,12 @@ def _check_destination(
 
 
 def _check_hosts_and_gateways(mesh: Mesh, virtual_service: VirtualService, expect: Expect) -> None:
-    """Check that the hosts, gateways and delegates that the VirtualService names exist."""
+    """Check that the hosts, gateways and delegates that the VirtualService names exist.
+
+    A host is checked only if it names a Service and the VirtualService applies to traffic inside the mesh. In
+    manifests, references to namespaces that they don't describe are skipped, and so are Services that an operator may
+    create. A Gateway or delegate is unknown if the manifests have no object of its kind in that namespace.
+    """
     snapshot = mesh.snapshot
     spec = virtual_service.typed_spec
     own_namespace = virtual_service.namespace

@@ -52,27 +52,33 @@ def test_route_backends_exist(routes: Routes, snapshot: Snapshot, expect: Expect
     targets += [target for target in product_route_targets(snapshot) if in_scope(target.route.namespace)]
     for target in targets:
         _check_backend(target, snapshot, expect)
-    of_parents = []
+    # A `Break` is something that keeps requests from reaching their Service.
+    gateway_breaks = []
     for route in routes.gateway_api_routes():
         if snapshot.live:
             expect(route, True)
-        of_parents += check_parents(snapshot, route)
-    report_breaks(expect, (problem for problem in of_parents if in_scope(problem.subject.namespace)))
+        gateway_breaks += check_parents(snapshot, route)
+    report_breaks(expect, (problem for problem in gateway_breaks if in_scope(problem.subject.namespace)))
     wrong_secrets = []
-    of_controllers: list[Break] = []
+    controller_breaks: list[Break] = []
     for request in snapshot.derive(routed_requests):
-        if (other := request.route) and in_scope(other.route.namespace):
-            wrong_secrets += check_secret_name(snapshot, other) + check_default_certificate(snapshot, other)
-            of_controllers += ingress_backend.check_request(snapshot, request)
-            if isinstance(other.route, VirtualService):
-                report_breaks(expect, check_backend(snapshot, other, request.service))
-    report_breaks(expect, of_controllers)
+        if (backend := request.route) and in_scope(backend.route.namespace):
+            wrong_secrets += check_secret_name(snapshot, backend) + check_default_certificate(snapshot, backend)
+            controller_breaks += ingress_backend.check_request(snapshot, request)
+            if isinstance(backend.route, VirtualService):
+                report_breaks(expect, check_backend(snapshot, backend, request.service))
+    report_breaks(expect, controller_breaks)
     distinct_wrong_secrets = {(problem.subject.reference, problem.target): problem for problem in wrong_secrets}
     report_breaks(expect, distinct_wrong_secrets.values())
 
 
 def _check_backend(target: RouteTarget, snapshot: Snapshot, expect: Expect) -> None:
-    """Check that the Service to which one backend of a route leads exists, and that the route can use it."""
+    """Check that the Service to which one backend of a route leads exists, and that the route can use it.
+
+    `target` is that backend. A redirect needs no Service, and Knative creates its own. A broken backend that gets no
+    requests because its weight is 0 is only advice. In manifests, a missing Service is unknown if something else may
+    create or install it.
+    """
     route = target.route
     service_name = "/".join(target.service)
     namespace, name = target.service
@@ -87,7 +93,7 @@ def _check_backend(target: RouteTarget, snapshot: Snapshot, expect: Expect) -> N
         detail = "was not checked: these manifests don't describe its namespace"
         expect.note(f"{route.reference}: Service {service_name} {detail}")
     elif target.has_zero_weight and not target.carries_requests:
-        is_usable = not any(check_backend(snapshot, target, service)) if service is not None else False
+        is_usable = service is not None and not any(check_backend(snapshot, target, service))
         is_usable = is_usable or bool(snapshot.get_object(KnativeService, *target.service))
         problem = f"can't use its backend Service {service_name}, so requests will fail once its weight is above 0"
         expect(route, is_usable, problem, path=target.path, value=name, target=target.identify(name), minor=True)

@@ -99,7 +99,7 @@ def test_registries_have_quorum_and_short_heartbeats(registries: Registries, pro
         enough = expect.at_least(workload, count, required, f"member(s) of {product}", path=path, value=value)
         if enough and product in QUORUM_PRODUCTS:
             message = f"{product} has {count} members: an even number survives no more failures than {count - 1}"
-            expect(workload, count % 2, message, path=path, value=value)
+            expect(workload, count % 2 == 1, message, path=path, value=value)
         standalone = next((setting for member in members if (setting := _standalone_setting(product, member))), "")
         message = f"the setting {standalone} keeps its members from forming a cluster"
         expect(workload, not standalone, message, path=members[0].path, value=standalone)
@@ -195,6 +195,8 @@ def _manual_addresses(services: Services, service: Service) -> list[str]:
 def _server_addresses(name: str, value: str) -> list[str] | None:
     """Return the server IP addresses in an environment variable, or None if the variable names no server.
 
+    A variable names a server if its value has a URL or an IP address with a port, or if its name ends in a word such as
+    HOST. Variables such as NO_PROXY or BIND_ADDRESS never do. The list is empty if the server is given by its name.
     Loopback, unspecified, link-local and multicast addresses are omitted.
     """
     looks_like_address = ":" in value and ("://" in value or _IP_WITH_PORT.search(value))
@@ -203,9 +205,8 @@ def _server_addresses(name: str, value: str) -> list[str] | None:
     if _NON_SERVER_VARIABLE.search(name):
         return None
     addresses = []
-    for text in dict.fromkeys(
-        [*_IP_IN_URL.findall(value), *_IP_WITH_PORT.findall(value), *_BARE_IP.findall(value.strip())]
-    ):
+    candidates = [*_IP_IN_URL.findall(value), *_IP_WITH_PORT.findall(value), *_BARE_IP.findall(value.strip())]
+    for text in dict.fromkeys(candidates):
         address = parse_address(text)  # None for a version number
         if address is not None and not (
             address.is_loopback or address.is_unspecified or address.is_link_local or address.is_multicast

@@ -43,6 +43,7 @@ def test_cells_are_within_their_limits(matrix_audit: MatrixAudit, expect: Expect
         expect.unknown(f"there is no failure matrix: {matrix.reason}", matrix.reason_code)
     for row in matrix.rows:
         expect(row.name, True)
+    # A violation is one root cause with the cells (one service in one failure scenario) that it takes over their limit.
     reported = set()
     for violation in sorted(matrix_audit.violations, key=_certain_outages, reverse=True):
         verdict = matrix_audit.other_verdict(violation)
@@ -50,6 +51,7 @@ def test_cells_are_within_their_limits(matrix_audit: MatrixAudit, expect: Expect
         if verdict is None and (starvation := matrix_audit.starvation(violation)):
             expect.uncertain(violation.cause.object, f"{starvation}; {_describe(violation)}")
         elif verdict is None:
+            # Causes that need the same change are one finding. What the baseline accepts (`debt`) is reported apart.
             change = (_change(violation.cause), violation.debt is None)
             if change in reported:
                 continue

@@ -50,8 +50,9 @@ def test_node_failure_tolerations_are_short(
             seconds = max(
                 eviction_delay_s(tolerations, taint, admitted=snapshot.live) for tolerations in distinct_tolerations
             )
-            has_own = eviction_delay_s(workload.spec.tolerations, taint, admitted=True) > 0
-            if not has_own and limit_s < seconds < INDEFINITE_S:
+            # With `admitted=True`, the default is not filled in, so the delay is 0 if the template has no toleration.
+            has_own_toleration = eviction_delay_s(workload.spec.tolerations, taint, admitted=True) > 0
+            if not has_own_toleration and limit_s < seconds < INDEFINITE_S:
                 by_default[workload.reference] = max(seconds, by_default.get(workload.reference, 0))
                 continue
             duration, value = ("forever", None) if seconds == INDEFINITE_S else (f"for {seconds:g} s", seconds)

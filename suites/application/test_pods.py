@@ -154,7 +154,11 @@ def test_no_crash_loops_or_oom_kills(view: View, snapshot: Snapshot, profile: Pr
 def _crash_findings(
     pod: Pod, status: ContainerStatus, snapshot: Snapshot, profile: Profile
 ) -> Iterator[tuple[str, str, Any]]:
-    """Yield the message, field path and value of each sign that the container is crashing."""
+    """Yield the message, field path and value of each sign that the container is crashing.
+
+    The signs are a crash loop, a recent OOM kill, and more restarts per day of the pod's age than the policy allows.
+    The restarts count only if the container has terminated recently.
+    """
     limits = profile.application
     name = f"container {status.name}"
     restarts = status.restart_count

@@ -134,6 +134,7 @@ def test_liveness_probe_allows_slow_start(workloads: Workloads, profile: Profile
                 minor = not probes.may_start_slower(container, earliest_kill_s)
                 is_enough = earliest_kill_s >= required_s
                 risk = liveness_risks.recovery_risk(workload, container, earliest_kill_s)
+                # A data store's risk of being killed during its recovery is reported unless the probe already fails.
                 if risk is not None and (is_enough or minor):
                     is_enough = False
                     message = f"container {container.name} {risk.description}"
@@ -241,7 +242,11 @@ def test_probe_ports_and_periods_are_valid(workloads: Workloads, expect: Expect)
 
 
 def _is_valid_probe_port(port: int | str, container: Container, spec: PodSpec) -> bool:
-    """Return whether the declared ports allow a TCP probe of `port` to succeed."""
+    """Return whether the declared ports allow a TCP probe of `port` to succeed.
+
+    A name must be that of a TCP port of this container. A number need not be declared, but is invalid if it is out of
+    range or if the pod declares it only for another protocol.
+    """
     if isinstance(port, str) and not port.isdecimal():
         return any(declared.name == port and declared.protocol == "TCP" for declared in container.ports or ())
     number = int(port)

@@ -71,9 +71,9 @@ def test_images_are_pinned(workloads: Workloads, expect: Expect) -> None:
                 pinned = digest or tag.lower() not in MUTABLE_TAGS
                 name = f"container {container.name}: " if container.name else ""
                 message = f"{name}image tag {tag!r} can move to another version"
-                counts = is_service and container is main
+                can_fail_control = is_service and container is main
                 field = f"{path}.{container_path}.image"
-                expect(subject, pinned, message, path=field, value=reference, minor=not counts)
+                expect(subject, pinned, message, path=field, value=reference, minor=not can_fail_control)
     if total:
         expect.note(f"{with_digest} of {total} images are pinned by digest")
 

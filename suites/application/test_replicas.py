@@ -34,8 +34,9 @@ def test_two_replicas(workloads: Workloads, profile: Profile, expect: Expect) ->
             expect.note(f"{workload.reference}: its replica count is checked by {other_control} instead")
             continue
         risk = None if enough else singletons.second_replica_risk(workload)
-        is_proven = count != 1 or enough or singletons.scaling_evidence(workload)
-        wanted = f"wanted {profile.min_replicas}" + ("" if is_proven else f" {singletons.PRECONDITION}")
+        # If nothing shows that a single pod can run twice, the message adds the condition under which it can.
+        needs_caveat = count == 1 and not enough and not singletons.scaling_evidence(workload)
+        wanted = f"wanted {profile.min_replicas}" + (f" {singletons.PRECONDITION}" if needs_caveat else "")
         detail = f": {risk}" if risk else f", {wanted}"
         message = f"has {count} replica(s){detail}"
         path, value = workload.replicas_evidence
@@ -66,6 +67,7 @@ def test_controllers_use_leader_election(workloads: Workloads, snapshot: Snapsho
         path = workload.spec_path
         permissions = controllers.permissions(workload)
         if not permissions.is_controller:
+            # The account lacks a controller's permissions here, but may get them from outside these manifests.
             bound_elsewhere = not permissions.rules or bool(permissions.missing_roles)
             if (
                 controllers.has_controller_name(workload)
@@ -75,7 +77,7 @@ def test_controllers_use_leader_election(workloads: Workloads, snapshot: Snapsho
             ):
                 missing = f"these manifests don't have {', '.join(permissions.missing_roles) or 'its bindings'}"
                 expect.uncertain(workload, f"can't tell what service account {account} may do: {missing}")
-        elif controllers.is_controller(workload):
+        elif controllers.is_controller(workload):  # it also has a controller's name, or no Service
             disabled_by = controllers.disabled_election_setting(workload)
             if disabled_by is not None and disabled_by.value is None:
                 expect.uncertain(workload, f"can't tell whether leader election is on: {disabled_by}")

@@ -200,7 +200,7 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
     """
     limits = profile.application
     for workload in workloads.long_running():
-        is_reported = False
+        has_proxy_finding = False  # only the first such finding of a workload can fail the control
         delay_s = sigterm_delay_s(workload, profile)
         grace_s = workload.spec.grace_seconds
         path = f"{workload.spec_path}.terminationGracePeriodSeconds"
@@ -211,6 +211,7 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
             shutdown = shutdown_config(container, delay_s)
             name = container.name
             if container_path not in serving_paths:
+                # No Service sends requests to this container, so only its preStop hook must fit into the grace period.
                 sleep_s = shutdown.pre_stop_sleep_s
                 message = (
                     f"its termination grace period is {grace_s} s, "
@@ -226,29 +227,30 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
             )
             if not expect(workload, grace_s > needed_s, message, path=path, value=grace_s, broken=grace_s <= serving_s):
                 continue
-            if (
-                not shutdown.has_pre_stop_hook
-                and shutdown.shutdown_delay_s is None
-                and shutdown.drain_timeout_s is None
-            ):
+            has_shutdown_setting = (
+                shutdown.has_pre_stop_hook
+                or shutdown.shutdown_delay_s is not None
+                or shutdown.drain_timeout_s is not None
+            )
+            if not has_shutdown_setting:
                 detail = hook_problem(container) or "it has no preStop hook and no flag for a graceful shutdown"
                 if container_path in _routed_container_paths(workload, profile):
                     message = f"{name} may stop while a proxy or load balancer still sends it requests: {detail}"
-                    minor = is_reported or workload.effective_replicas == 1 or _is_down_in_updates(workload)
-                    is_reported = True
+                    minor = has_proxy_finding or workload.effective_replicas == 1 or _is_down_in_updates(workload)
+                    has_proxy_finding = True
                     hook_path = f"{container_path}.lifecycle.preStop"
                     expect(workload, False, message, path=hook_path, broken=not minor, minor=minor)
                 else:
                     expect.uncertain(workload, f"can't tell what container {name} does on SIGTERM: {detail}")
                 continue
-            measurable = shutdown.drain_timeout_s is None and (
+            is_duration_known = shutdown.drain_timeout_s is None and (
                 shutdown.shutdown_delay_s is not None or shutdown.pre_stop_sleep_s > 0
             )
             message = (
                 f"container {name} stops serving {serving_s:g} s after SIGTERM, "
                 f"wanted at least {limits.deregister_s:g} s"
             )
-            enough = not measurable or serving_s >= limits.deregister_s
+            enough = not is_duration_known or serving_s >= limits.deregister_s
             expect(workload, enough, message, path=f"{container_path}.lifecycle.preStop", value=serving_s)
 
 

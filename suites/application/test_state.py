@@ -115,11 +115,11 @@ def test_statefulsets_have_service_volumes_and_quorum(workloads: Workloads, snap
             writes_to_empty_dir = any(
                 volume.empty_dir is not None for _, volume, _, _ in state.writable_volumes(workload)
             )
-            data_is_safe = (
-                stateful_set.spec.volume_claim_templates
-                or has_claim
-                or stores_nothing
-                or not (writes_to_empty_dir or any(state.stateful_containers(workload)))
+            lacks_volume = (
+                not stateful_set.spec.volume_claim_templates
+                and not has_claim
+                and not stores_nothing
+                and (writes_to_empty_dir or any(state.stateful_containers(workload)))
             )
             message = "has no persistent volumes: its data is lost with each pod"
             is_lost = False  # whether the first container is a known data store that is certain to lose its data
@@ -127,7 +127,7 @@ def test_statefulsets_have_service_volumes_and_quorum(workloads: Workloads, snap
                 main = workload.spec.containers[0]
                 if product := server_product(main):
                     is_lost = bool(state.lacks_persistence(workload, main, product))
-            is_safe = data_is_safe and not is_lost
+            is_safe = not lacks_volume and not is_lost
             expect(workload, is_safe, message, path="spec.volumeClaimTemplates", minor=not is_lost, broken=is_lost)
         count = workload.effective_replicas
         path, value = workload.replicas_evidence

@@ -72,7 +72,8 @@ def test_services_scale_on_memory_and_custom_metrics(chaos: Chaos, expect: Expec
     """In the first test a pod uses two and a half times its autoscaler's memory target (from the metrics API). In the
     second a gateway gets two and a half times the requests per second that one pod should handle (from Prometheus
     through KEDA; a lab without KEDA uses a stand-in, and the report says so). Each time a second pod must be Ready
-    within 60 s by default, no request may fail, and only one pod may be left 60 s after the end.
+    within 60 s by default, and only one pod may be left 60 s after the end. In the gateway test, no request may fail;
+    the memory test sends no traffic.
     """
     memory = chaos.load_test("other-metrics", variant="memory")
     try:

@@ -53,14 +53,15 @@ def test_references_exist(workloads: Workloads, snapshot: Snapshot, expect: Expe
 
 
 def _reference_problem(snapshot: Snapshot, namespace: str, reference: Reference) -> str:
-    """Return why the reference can't be resolved, or "" if it can.
+    """Return why a pod's reference to an object, or to a key of a ConfigMap, can't be resolved, or "" if it can.
 
     Raises:
         Unreadable: The kind may not be listed, or the object is not in the manifests or was only partly generated.
     """
     target = snapshot.get_object(reference.kind, namespace, reference.name)
     if isinstance(target, ConfigMap) and reference.key and reference.key not in (target.data or {}):
-        if target.file and any(gap.file == target.file for gap in snapshot.gaps):
+        is_partly_generated = target.file and any(gap.file == target.file for gap in snapshot.gaps)
+        if is_partly_generated:
             raise Unreadable(f"key {reference.key} may be in a file that its kustomization names, but was not read")
         return f"ConfigMap {reference.name} has no key {reference.key}"  # variables never come from binaryData
     auto_created = reference.kind is ConfigMap and reference.name in AUTO_CREATED_CONFIG_MAPS

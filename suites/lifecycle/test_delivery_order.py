@@ -51,7 +51,11 @@ def test_delivery_order(workloads: Workloads, services: Services, expect: Expect
 
 
 def _check_flux_dependencies(snapshot: Snapshot, expect: Expect) -> None:
-    """Check that the dependsOn entries of Kustomizations and HelmReleases name existing objects, without a cycle."""
+    """Check that the dependsOn entries of Kustomizations and HelmReleases name existing objects, without a cycle.
+
+    A dependency that is not found is unknown if it may still exist: if an object with its name has no definite
+    namespace, if a name contains a `${variable}`, or if the manifests don't describe its namespace.
+    """
     for kind in (Kustomization, HelmRelease):
         # An object without a namespace gets one from its kustomization, and one with a variable may have any name.
         objects = snapshot.list_objects(kind)

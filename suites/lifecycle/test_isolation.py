@@ -42,6 +42,7 @@ def test_environments_are_isolated(workloads: Workloads, snapshot: Snapshot, pro
         )
     for namespace, members in workloads_by_namespace.items():
         subject = snapshot.get_object(Namespace, "", namespace) or f"Namespace {namespace}"
+        # A workload is `unplaced` if its manifest names no namespace, so that it may be applied to any.
         has_namespace = not all(workload.unplaced for workload in members)
         if has_namespace:
             message = f"{len(members)} workload(s) run in the default namespace: give each environment its own"

@@ -193,10 +193,11 @@ def _check_monitor_targets(monitor: monitoring.Monitor, services: Services, expe
         endpoints = "podMetricsEndpoints"
     # Manifests may not show everything in an undescribed namespace, or in one other than the monitor's.
     namespaces = monitoring.selected_namespaces(monitor)
+    selects_other_namespaces = namespaces != {monitor.namespace}
     if (
         not selected
         and not snapshot.live
-        and (namespaces != {monitor.namespace} or not covers_namespace(snapshot, monitor.namespace))
+        and (selects_other_namespaces or not covers_namespace(snapshot, monitor.namespace))
     ):
         expect.uncertain(monitor, "selects nothing in these manifests, which don't describe all of its namespaces")
         return
@@ -212,12 +213,14 @@ def _check_monitor_targets(monitor: monitoring.Monitor, services: Services, expe
     ):
         return
     ports = [port for spec in pods for container in spec.running_containers for port in container.ports or ()]
-    declared = ({port.name for port in ports} | {str(port.container_port) for port in ports}) - {""}
+    container_ports = ({port.name for port in ports} | {str(port.container_port) for port in ports}) - {""}
     for index, endpoint in enumerate(mappings(monitor.spec, endpoints)):
         field, name = monitoring.endpoint_port(endpoint)
-        names = service_port_names if target_kind == "Service" and field == "port" else declared
+        # Only a ServiceMonitor's `port` names a port of the Service. Every other field names a container's port.
+        is_service_port = target_kind == "Service" and field == "port"
+        names = service_port_names if is_service_port else container_ports
         message = f"no {target_kind} that it selects has a port {name!r}; their ports are {sorted(names)}"
-        if name not in names and names is declared and may_be_injected_port(snapshot, namespaces, name):
+        if name not in names and not is_service_port and may_be_injected_port(snapshot, namespaces, name):
             expect.uncertain(monitor, f"{message}, but an injected sidecar may have it")
         else:
             expect.present(

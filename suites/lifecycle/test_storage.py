@@ -57,14 +57,14 @@ def test_storage_outlives_a_node(workloads: Workloads, expect: Expect) -> None:
             expect(storage_class, mode == DELAYED_BINDING, message, path="volumeBindingMode", value=mode)
     has_one_node = snapshot.live and len(snapshot.list_objects(Node)) == 1  # SYS-19 reports that
     for workload, claim, path in uses:
-        node = storage.node_local_backing(snapshot, claim)
+        local_backing = storage.node_local_backing(snapshot, claim)
         is_only_copy = workload.replicated and workload.effective_replicas == 1 and workload.object.controller is None
         expect(
             workload,
-            not (node and is_only_copy),
-            f"the only copy of its data is on one node ({node})",
+            not (local_backing and is_only_copy),
+            f"the only copy of its data is on one node ({local_backing})",
             path=path,
-            value=node,
+            value=local_backing,
             minor=has_one_node,
         )
     for workload in workloads.replicated_nonzero():

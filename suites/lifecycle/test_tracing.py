@@ -105,7 +105,9 @@ def _check_jaeger(jaeger: Jaeger, required: int, expect: Expect) -> None:
 def _ephemeral_storage(software: Software) -> str | None:
     """Return the configured storage type if it loses its traces with the pod, and otherwise an empty string.
 
-    The result is None if the configuration file was not found.
+    A collector stores nothing. Jaeger all-in-one and Zipkin set the type in a variable or a flag. Jaeger 2 sets it in
+    the file that `--config` names, and the result is None if no ConfigMap of the workload has that file. Without any
+    setting, traces are kept in memory.
     """
     if software.name in COLLECTOR_IMAGES:
         return ""

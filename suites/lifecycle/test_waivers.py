@@ -26,7 +26,7 @@ def test_policy_is_current(profile: Profile, waivers: Waivers, policy_scope: Pol
     matched a finding, unless its control was unknown or not applicable. In a repository with several environments, a
     waiver only has to select an object. If the audit covers only a part of what the policy may describe, a selector
     without a match is unknown. It still fails if `scope.include` leaves out something in the audited part. Entries of
-    the baseline that are fixed are advice.
+    the baseline that have expired or are fixed are only advice.
     """
 
     def report(selector: Waiver | UnmatchedSelector, message: str, *, path: str = "", conclusive: bool = False) -> None:

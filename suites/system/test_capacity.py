@@ -90,6 +90,7 @@ def test_namespaces_have_quota_and_limit_range(
     only advice, because the target namespace may have it.
     """
     tenants = workloads.in_tenant_namespaces()
+    # A workload is `unplaced` if its manifest names no namespace, so that it may be applied to any.
     explicit_namespaces = {workload.namespace for workload in tenants if not workload.unplaced}
     for namespace in sorted({workload.namespace for workload in tenants}):
         unseen = []

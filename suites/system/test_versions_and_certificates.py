@@ -102,8 +102,8 @@ Version = tuple[int, int]
 def test_version_skew(control_plane: ControlPlane, nodes: Nodes, snapshot: Snapshot, expect: Expect) -> None:
     """The minor versions of the API servers, read from their image tags, may differ by at most one. The
     controller-manager and the scheduler must not be newer than the oldest API server, and may be at most one minor
-    version older. Kubelets and kube-proxies, as their nodes report them, must not be newer, and may be at most three
-    older. If the API server pods can't be seen, the version that the API reports is used.
+    version older than the newest. Kubelets and kube-proxies, as their nodes report them, must not be newer either, and
+    may be at most three older. If the API server pods can't be seen, the version that the API reports is used.
     """
     pods_are_visible = not control_plane.provider_managed
     servers: list[Version] = []
@@ -118,6 +118,7 @@ def test_version_skew(control_plane: ControlPlane, nodes: Nodes, snapshot: Snaps
     server_versions = [_format_version(version) for version in sorted(servers)]
     message = f"API servers run {server_versions[0]} to {server_versions[-1]}: more than one minor version apart"
     expect("API servers", _minor_skew(newest, oldest) <= 1, message, path="version", value=server_versions)
+    # Each entry has the object, the field with its version, that version, and how many minor versions it may lag.
     components: list[tuple[Pod | Node, str, Version | None, int]] = []
     if pods_are_visible:
         for component in (CONTROLLER_MANAGER, SCHEDULER):

@@ -74,11 +74,16 @@ def _intercepts_critical_resources(webhook: Webhook) -> bool:
 def _check_excluded_namespaces(
     configuration: Object, path: str, webhook: Webhook, snapshot: Snapshot, expect: Expect
 ) -> None:
-    """Check that the webhook excludes kube-system and its own namespace."""
+    """Check that the webhook excludes kube-system and its own namespace.
+
+    The namespaceSelector can exclude a namespace. For a webhook on pods only, so can an objectSelector that matches
+    none of the known pods there. Otherwise, a webhook with matchConditions or an objectSelector is unknown.
+    """
     service = webhook.client_config.service
     must_exclude = sorted({SYSTEM_NAMESPACE, service.namespace if service is not None else SYSTEM_NAMESPACE})
     intercepted = [namespace for namespace in must_exclude if selects_namespace(webhook, namespace, snapshot)]
     if webhook.object_selector and all(set(rule.resources or ()) == {"pods"} for rule in webhook.rules or ()):
+        # `selects_any_pod` returns None if no pod of the namespace is known, which does not prove an exclusion.
         intercepted = [
             namespace for namespace in intercepted if selects_any_pod(webhook, namespace, snapshot) is not False
         ]

@@ -57,7 +57,7 @@ class EntryPoints(View):
     def bypassing_gateways(self) -> Iterator[tuple[Service | Workload, str, Any]]:
         """Yield (object, field path, value) for each external Service and host port that bypasses the gateways.
 
-        Entry points listed in the policy, metrics ports and node agents on the host network are excluded.
+        Entry points listed in the policy and DaemonSets on the host network are excluded.
         """
         services = Services(self.snapshot, self.profile)
         allowed = self.profile.access.entries
@@ -68,11 +68,12 @@ class EntryPoints(View):
             exposed_by_type = spec.type in ("NodePort", "LoadBalancer")
             if not (exposed_by_type or spec.external_ips) or matches_any_glob("/".join(service.key), allowed):
                 continue
-            if not any(map(self.is_gateway, services.workloads(service))):
-                yield (
-                    service,
-                    *(("spec.type", spec.type) if exposed_by_type else ("spec.externalIPs", spec.external_ips)),
-                )
+            if any(map(self.is_gateway, services.workloads(service))):
+                continue
+            if exposed_by_type:
+                yield service, "spec.type", spec.type
+            else:
+                yield service, "spec.externalIPs", spec.external_ips
         for workload in Workloads(self.snapshot, self.profile).all():
             host_ports = list(_host_ports(workload))
             is_node_agent = isinstance(workload.object, DaemonSet) and workload.spec.host_network

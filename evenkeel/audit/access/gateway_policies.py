@@ -127,7 +127,12 @@ class GatewayPolicies(View):
             yield apisix, "spec", _intersection(map(_apisix_policies, mappings(apisix.spec, "http")))
 
     def _ingress_policies(self, ingress: Ingress) -> PolicyNames | None:
-        """Return the policies that the Ingress's controller applies, or None if the controller is unknown."""
+        """Return the policies that the Ingress's controller applies, or None if the controller is unknown.
+
+        The controller is recognized by the ingress class or, if there is no class, by the prefix of the annotations.
+        Kong's annotations name plugins, and Traefik's name middlewares. Those of the other controllers are the settings
+        themselves. For ingress-nginx, the settings in its ConfigMap count too.
+        """
         annotations = ingress.annotations
         ingress_class = (ingress.spec.ingress_class_name or annotations.get("kubernetes.io/ingress.class", "")).lower()
         for prefix, product in PRODUCT_BY_ANNOTATION_PREFIX.items():
@@ -203,7 +208,11 @@ class GatewayPolicies(View):
         return enabled | _middleware_policies(chain) | self._kong_plugin_policies(namespace, names)
 
     def _istio_policies(self, virtual_service: VirtualService) -> PolicyNames:
-        """Return the policies set in all HTTP routes of the VirtualService, or by its gateways for all traffic."""
+        """Return the policies set in all HTTP routes of the VirtualService, or by its gateways for all traffic.
+
+        A RequestAuthentication, an AuthorizationPolicy or a rate-limiting EnvoyFilter counts if it is in the namespace
+        of a gateway or in the mesh's root namespace. Circuit breaking counts if every destination has it.
+        """
         http = [route for route in virtual_service.typed_spec.http or () if route.route]
         enabled = {TIMEOUT_POLICY} if all(route.timeout for route in http) else set()
         if all(route.retries is not None and (route.retries.attempts or 0) > 0 for route in http):

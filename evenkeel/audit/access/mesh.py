@@ -143,6 +143,9 @@ class Mesh(View):
     def effective_policies(self, service: Service) -> Iterator[EffectivePolicy]:
         """Yield the effective traffic policies of a Service: for the whole Service, each port and each subset.
 
+        The primary DestinationRule is the oldest one that has a traffic policy, or else simply the oldest. It sets the
+        policies of the Service and its ports. A subset of any rule inherits from it the settings that the subset omits.
+
         Source: Istio documentation, "Destination Rule".
         """
         destination_rules = self.destination_rules(f"{service.name}.{service.namespace}.{SERVICE_DOMAIN}")

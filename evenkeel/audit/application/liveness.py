@@ -61,6 +61,12 @@ def restart_risk(workload: Workload, container: Container, probe: Probe) -> Risk
 
 
 def _dependency_risks(workload: Workload, container: Container, probe: Probe) -> Iterator[Risk]:
+    """Yield each way in which the liveness probe may fail only because something outside its container has failed.
+
+    The probe may contact another host, need a quorum, or run a client of a database. An HTTP probe may also reach a
+    data store through the application. That is suspected if the container has the address of a store, and the probe
+    asks an endpoint that reports on dependencies, repeats the readiness probe, or gives the home page only a second.
+    """
     text = probe_checks.probe_text(probe, container)
     if _NEVER_FAILS.search(text):
         return
@@ -73,10 +79,10 @@ def _dependency_risks(workload: Workload, container: Container, probe: Probe) ->
         return
     readiness, startup = container.readiness_probe, container.startup_probe
     signature = probes.probe_signature(probe, container)
-    is_aggregate = _AGGREGATE_PATH.search(probe.http_get.path) or probes.checks_readiness(probe)
-    is_shared = readiness is not None and probes.probe_signature(readiness, container) == signature
-    setting = _store_setting(workload, container) if is_aggregate or is_shared else ""
-    if setting and is_aggregate:
+    reports_dependencies = _AGGREGATE_PATH.search(probe.http_get.path) or probes.checks_readiness(probe)
+    repeats_readiness = readiness is not None and probes.probe_signature(readiness, container) == signature
+    setting = _store_setting(workload, container) if reports_dependencies or repeats_readiness else ""
+    if setting and reports_dependencies:
         yield Risk(f"asks an endpoint that includes dependencies, such as the one in {setting}", True)
     elif setting:
         # A startup probe stands in for the liveness probe. If it asks another endpoint, the container has one that says
@@ -97,6 +103,9 @@ def _dependency_risks(workload: Workload, container: Container, probe: Probe) ->
 def _other_hosts(workload: Workload, container: Container, probe: Probe, text: str) -> Iterator[Risk]:
     """Yield a risk for each host that the probe contacts instead of its own container.
 
+    The host is that of an HTTP or TCP probe, or is found in the command `text` of an exec probe. A variable that names
+    a data store counts too, unless the workload runs a stateful program itself.
+
     The messages quote only the names of Services and variables, because the probe's command may contain a credential.
     """
     action = probe.http_get or probe.tcp_socket
@@ -109,16 +118,16 @@ def _other_hosts(workload: Workload, container: Container, probe: Probe, text: s
             return
         for name in filter(_STORE_SETTING.search, _VARIABLE.findall(command)):
             if program_state_sign(workload) is None:
-                yield Risk(f"connects to the server in {name}", any(name in host for host in hosts))
+                yield Risk(f"connects to the server in {name}", proven=any(name in host for host in hosts))
     for host in (candidate for candidate in hosts if not _LOCAL_HOST.fullmatch(candidate) and "$" not in candidate):
         name, namespace = [*host.split("."), workload.namespace][:2]
         is_read = workload.snapshot.has_namespace(namespace)
         service = workload.snapshot.get_object(Service, namespace, name) if is_read else None
         if service is not None:
-            is_own = service in workload.services
-            yield Risk(f"asks {service.reference} instead of its own container", not (is_own and service.headless))
+            may_be_own_pod = service in workload.services and service.headless
+            yield Risk(f"asks {service.reference} instead of its own container", proven=not may_be_own_pod)
         elif not host.startswith(f"{workload.name}-") and (action is not None or "." in host):
-            yield Risk("asks another host", True)
+            yield Risk("asks another host", proven=True)
 
 
 def _store_setting(workload: Workload, container: Container) -> str:

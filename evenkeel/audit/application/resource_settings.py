@@ -49,17 +49,22 @@ class ResourceSetting:
 
 
 def parse_settings(key: str, value: str) -> Iterator[ResourceSetting]:
-    """Yield the memory and CPU settings in one variable, argument or ConfigMap entry."""
+    """Yield the memory and CPU settings in one variable, argument or ConfigMap entry.
+
+    These are the heap sizes of Java and Node.js, `GOMEMLIMIT`, and settings with names such as `memory_limit` or
+    `cpus`. A `value` of several lines is read as a configuration file with one setting on each line.
+    """
     if "--max" in value or "-Xmx" in value:
         for number, unit in _JVM_MAX_HEAP.findall(value):
             yield ResourceSetting("memory", _bytes(number, unit), f"-Xmx{number}{unit}", is_heap_size=True)
         for number in _NODEJS_MAX_HEAP.findall(value):
             yield ResourceSetting("memory", _bytes(number, "m"), f"--max-old-space-size={number}", is_heap_size=True)
+    is_file = "\n" in value
     if key == "GOMEMLIMIT" and (match := _GO_MEMORY_LIMIT.fullmatch(value)):
         yield ResourceSetting("memory", _bytes(match[1], match[2][0]), f"{key}={value}")
-    elif _names_a_resource(value if "\n" in value else key):
-        for name, amount in _KEY_VALUE_LINE.findall(value) if "\n" in value else [(key, value)]:
-            if "\n" in value and name in ("memory", "cpu"):
+    elif _names_a_resource(value if is_file else key):
+        for name, amount in _KEY_VALUE_LINE.findall(value) if is_file else [(key, value)]:
+            if is_file and name in ("memory", "cpu"):
                 continue  # the resources of pods that the program creates
             if _MEMORY_KEY.search(name) and _SIZE.fullmatch(amount):
                 yield from _parse_quantity("memory", name, amount.removesuffix("B"))

@@ -58,6 +58,8 @@ class Evaluator:
         """Render and audit the environments from the current files of the workspace, and return them by name.
 
         With `whole_repository`, the other environments that share a file with them are included, as "/NAME".
+        The `selected` environments are the ones to fix: those that match `patterns` or, without patterns, those whose
+        failures fail the audit. The `excluded` ones were left out by `patterns`, and must not change.
 
         Raises:
             FixError: The paths hold nothing but cluster dumps.
@@ -65,16 +67,16 @@ class Evaluator:
         environments = [e for e in self._in_paths() if not e.snapshot.live]
         if not environments:
             raise FixError(NO_SOURCE)
-        chosen = {match.name for match in select_environments(environments, self.patterns)}
+        matching = {match.name for match in select_environments(environments, self.patterns)}
         others = self._others(environments) if self.whole_repository else []
         if not self.kubernetes_version and not self.version_bound:
             self.version_bound = cluster_version.upper_bound(rendered.snapshot for rendered in (*environments, *others))
         state = {}
         for environment in map(self._as_declared, environments):
             run = self._run(environment)
-            is_chosen = environment.name in chosen
-            is_selected = is_chosen if self.patterns else run.cluster.gates
-            state[environment.name] = Audited(environment, run, selected=is_selected, excluded=not is_chosen)
+            matches_patterns = environment.name in matching
+            is_selected = matches_patterns if self.patterns else run.cluster.gates
+            state[environment.name] = Audited(environment, run, selected=is_selected, excluded=not matches_patterns)
         for environment in map(self._as_declared, others):
             is_excluded = environment.name in self._declared_in_paths
             state[f"/{environment.name}"] = Audited(
@@ -87,12 +89,12 @@ class Evaluator:
         """Return whether environments outside the paths may use a file that a fix could change.
 
         That is the case if a kustomization elsewhere includes something in the paths, if the environments in the paths
-        install something from elsewhere, or if something elsewhere may install one of their charts.
+        install something from elsewhere, or if something elsewhere may install one of their charts. If the policy
+        declares the environments, it is the case whenever one of them is missing from `state`.
         """
         if self.declaration is not None:
-            return not self.declaration.environments.keys() <= {
-                name for name, candidate in state.items() if candidate.environment.is_declared
-            }
+            evaluated = {name for name, audited in state.items() if audited.environment.is_declared}
+            return any(name not in evaluated for name in self.declaration.environments)
         values = self.repository.options.values
         if any(file.name == "values.yaml" and file.with_name("Chart.yaml").exists() for file in values):
             return True  # the defaults of a chart are part of all its releases
@@ -124,21 +126,16 @@ class Evaluator:
     def _others(self, own: Sequence[Environment]) -> list[Environment]:
         """Return the environments of the repository that share an input file with those in `own`.
 
-        If the policy declares the environments, only those that may read such a file are rendered.
+        If the policy declares the environments, only those that may read such a file are rendered. The first call
+        decides which environments share a file, and later calls reuse those names.
         """
         files = {path for environment in own for path in environment.inputs}
         if self.declaration is None:
             others = discover([self.repository.root], self._options_for_others)
         else:
             names = self._sharing if self._sharing is not None else _may_read(self.declaration, files)
-            others = rendering.render(
-                self.declaration,
-                [
-                    name
-                    for name in names
-                    if not any(environment.is_declared and environment.name == name for environment in own)
-                ],
-            )
+            own_names = {environment.name for environment in own if environment.is_declared}
+            others = rendering.render(self.declaration, [name for name in names if name not in own_names])
         if self._sharing is None:
             self._sharing = [
                 other.name for other in others if not other.snapshot.live and not files.isdisjoint(other.inputs)

@@ -245,16 +245,25 @@ class _Proof:
                     yield with_value({}, path, settings | limit)
 
     def _has_budget(self, after: _Objects) -> bool:
+        """Return whether the render `after` has the PodDisruptionBudget that the fix asks for, and no other change.
+
+        The fix either adds one budget that selects the pods of the target workload, or changes the budget that is
+        itself the target. The budget must have `maxUnavailable: 1`. A new one may instead have `minAvailable: 1`, or
+        either limit at 50%, which is then noted in `substitute`.
+        """
         labels = value_at(self.target, ("spec", "template", "metadata", "labels"))
         new = [key for key in after if key[0] == _BUDGET and key not in self.before]
         selecting = [key for key in new if _contains(labels, value_at(after[key], ("spec", "selector", "matchLabels")))]
         keys = selecting if self.fix.patch.new else [self.key]
         if len(keys) != 1 or after.get(keys[0]) == self.before.get(keys[0]) or keys[0] not in after:
             return False
-        spec = after[keys[0]].get("spec")
+        budget_key = keys[0]
+        spec = after[budget_key].get("spec")
         limits = value_at(spec, ("maxUnavailable",)), value_at(spec, ("minAvailable",))
         is_usable = limits == (1, None) or (self.fix.patch.new and limits in ((None, 1), (None, "50%"), ("50%", None)))
-        if not is_usable or not self._changes_only(after, ("spec",) if keys[0] == self.key else ("no field",)):
+        # A new budget must leave the workload as it is, so the path that may change is one that matches nothing.
+        changeable_path = ("spec",) if budget_key == self.key else ("no field",)
+        if not is_usable or not self._changes_only(after, changeable_path):
             return False
         if limits != (1, None):
             limit = "maxUnavailable" if limits[0] else "minAvailable"
@@ -287,8 +296,9 @@ class _Proof:
     def _changes_only(self, after: _Objects, path: FieldPath) -> bool:
         """Return whether the render `after` changes nothing but the target's field at `path`.
 
-        Some side effects are tolerated: values that differ in every render, checksums, and a new PodDisruptionBudget
-        for the target, which many charts add when there are two replicas. Any other is noted in `side_effect`.
+        The target is the object that is being fixed. Some side effects are tolerated: checksums, a new
+        PodDisruptionBudget for the target, which many charts add when there are two replicas, and whatever is random,
+        because it differs between the unchanged renders `before` and `again`. Any other is noted in `side_effect`.
         """
         random_kinds = {kind for kind, _, _ in self.before.keys() ^ self.again.keys()}
         for key in sorted(self.before.keys() | after.keys()):

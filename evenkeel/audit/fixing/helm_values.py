@@ -43,12 +43,15 @@ class ChartValues:
 
         `hint` is the name of the object, and `template` the text of its template. A path ends in one of the names, has
         one entry for each object below it (`replicaCount.web`), or is read in the template's line for the field.
+        Undeclared paths are guessed too, in the sections of the values that are named after the object or after pods.
+
+        Paths that the template uses come first, and then those whose words best match the name of the object.
         """
         suffixes = tuple(name[0].upper() + name[1:] for name in names)
         named = {path: None for path in self.declared if path[-1] in names or str(path[-1]).endswith(suffixes)}
-        entries = [path for path in self.declared if path[:-1] in named and _words(path[-1:]) & _words((hint,))]
+        per_object = [path for path in self.declared if path[:-1] in named and _words(path[-1:]) & _words((hint,))]
         lines = re.findall(rf"^[ \t]*(?:{'|'.join(names)}):.*", template, re.MULTILINE)
-        read = [tuple(reference[1:].split(".")) for reference in _REFERENCE.findall("\n".join(lines))]
+        in_template = [tuple(reference[1:].split(".")) for reference in _REFERENCE.findall("\n".join(lines))]
         sections = [
             path
             for path in self.declared
@@ -63,7 +66,7 @@ class ChartValues:
             mismatch = len(words - _words((hint,))) - 2 * len(words & _words((hint,)))
             return not is_used, mismatch + (0 if path in self.declared else 2), path not in self.declared, len(path)
 
-        return sorted(dict.fromkeys([*named, *entries, *read, *guessed]), key=rank)
+        return sorted(dict.fromkeys([*named, *per_object, *in_template, *guessed]), key=rank)
 
     def declares(self, path: FieldPath) -> bool:
         """Return whether the chart seems to read the value at `path`."""

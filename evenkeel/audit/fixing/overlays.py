@@ -55,14 +55,18 @@ class OverlayEditor:
         return any(_overlaps(patch.data, body) for patch in self._patches())
 
     def patch(self, body: Manifest) -> None:
-        """Change the entry or patch that sets the field, or else extend a patch of the object, or else add one."""
+        """Make the kustomization apply `body` to the object, by editing what it already has if possible.
+
+        The first choice is the `replicas` entry or the last patch that already sets a field of `body`. The second is
+        the object's last strategic merge patch. Otherwise a new patch file is added.
+        """
         replicas = value_at(body, _REPLICAS)
         if replicas is not None and (index := self._replicas_index()) is not None:
             self.draft.edit_file(self.file, lambda fields: with_value(fields, ("replicas", index, "count"), replicas))
             return
         patches = list(self._patches())
         setter = next((patch for patch in reversed(patches) if _overlaps(patch.data, body)), None)
-        if setter is not None and isinstance(setter.data, list):
+        if setter is not None and isinstance(setter.data, list):  # a JSON patch
             setter.replace(_with_operations(setter.data, body))
         elif existing := setter or next((patch for patch in reversed(patches) if isinstance(patch.data, dict)), None):
             existing.replace(merging.combine(existing.data, body))
@@ -118,7 +122,12 @@ class OverlayEditor:
                     yield from self._read(str(entry.get("patch") or entry.get("path")), path, entry.get("target"))
 
     def _read(self, entry: str, inline_at: FieldPath, selector: Any) -> Iterator[_Patch]:
-        """Yield the patches in the file `entry`, or in the text `entry` if it has a path in the kustomization."""
+        """Yield the target object's patches in one entry of the kustomization, each with a function that rewrites it.
+
+        `entry` is the name of a patch file. For an inline patch, it is the text of the patch instead, and `inline_at`
+        is its field path in the kustomization. `selector` is the entry's `target` field, if it has one. Without it,
+        each patch names its object itself. Files outside the kustomization's directory are skipped.
+        """
         if selector and not self._is_target(value_at(selector, ("kind",)), selector):
             return
         file = (self.file.parent / entry).resolve() if not inline_at else self.file

@@ -141,11 +141,17 @@ class Editor:
             editor.add_resource(_belonging_to(manifest, editor.target.content), source.file)
 
     def _set_values(self, fix: Fix, layer: HelmValues) -> None:
+        """Write the Helm values that make the fix into the place where the release's values are set.
+
+        That is a values file, a kustomization, or an installer: a resource such as a HelmRelease or an Argo CD
+        Application. If no value can add a missing PodDisruptionBudget, a template for it is added to the chart where
+        possible. The defaults of a chart that was copied from elsewhere are edited only if the user named that chart.
+        """
         installer = self._installer(fix, layer)
         if installer is not None and helm_layer(installer):
             raise EditError(f"a chart renders {installer.reference}, which holds its values")
-        is_default = layer.location.file == layer.chart / "values.yaml" and layer.chart not in self.paths
-        if is_default and (sign := own_charts.copy_sign(self.draft.repository, layer.chart)):
+        edits_defaults_unasked = layer.location.file == layer.chart / "values.yaml" and layer.chart not in self.paths
+        if edits_defaults_unasked and (sign := own_charts.copy_sign(self.draft.repository, layer.chart)):
             raise TemplateError(f"its chart is a copy ({sign}); pass your values with -f")
         try:
             values = self.values_finder.find(fix, layer)
@@ -211,15 +217,17 @@ class Editor:
     def _unshared(self, fix: Fix, document: Document, layers: Sequence[Path | None]) -> list[Path | None]:
         """Return those `layers` that can be edited without affecting an environment that does not have the problem.
 
-        A layer is a kustomization file, or None for the manifest itself. Raises `EditError` if no layer qualifies.
+        A layer is a kustomization file, or None for the manifest itself. It must be the outermost layer, or be in the
+        paths that the user named. A use is one deployment of `document`: an environment, and the overlays through which
+        it includes the document. Raises `EditError` if no layer qualifies.
         """
-        same = [p for p in self.problems if _same_change(p, fix) and _same_source(p, fix)]
+        same_problems = [p for p in self.problems if _same_change(p, fix) and _same_source(p, fix)]
         if document is fix.document:
-            affected = {_use(problem.environment, problem.document) for problem in same}
+            needing_fix = {_use(problem.environment, problem.document) for problem in same_problems}
         else:
-            environments = {problem.environment for problem in same}
-            affected = {use for use in self._uses[document.location, document.kind] if use[0] in environments}
-        unaffected = self._uses[document.location, document.kind] - affected
+            environments = {problem.environment for problem in same_problems}
+            needing_fix = {use for use in self._uses[document.location, document.kind] if use[0] in environments}
+        other_uses = self._uses[document.location, document.kind] - needing_fix
         outermost = [None, *_overlay_files(document)][-1]
         editable = [
             layer
@@ -229,11 +237,11 @@ class Editor:
         # Where there is no other place, a single pod is no obstacle to a budget or to spreading: they do nothing to it.
         is_for_several = fix.patch.new or value_at(fix.patch.manifest, SPREAD_CONSTRAINTS)
         indifferent = self._single_pods[document.location] if is_for_several and not adds_replicas(fix.patch) else set()
-        for uses in (unaffected, unaffected - indifferent):
+        for protected in (other_uses, other_uses - indifferent):
             if unshared := [
                 candidate
                 for candidate in editable
-                if not any(candidate is None or candidate.parent in use[1] for use in uses)
+                if not any(candidate is None or candidate.parent in overlays for _, overlays in protected)
             ]:
                 return unshared
         name = self.draft.repository.label(layers[-1] or document.location.file)

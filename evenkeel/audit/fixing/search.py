@@ -115,12 +115,18 @@ class Search:
         return [subject for subject in edited if subject in improved and subject not in blamed]
 
     def _settle(self, subjects: Sequence[EnvironmentObject]) -> None:
-        """Accept the fixes of these objects that pass the comparison, and record why the others don't."""
+        """Accept the fixes of these objects that improve the audit and harm nothing, and record why the others do not.
+
+        Each round writes all remaining fixes as one trial, and audits the result. A trial without objections is kept.
+        Any other is undone, and the next round leaves out the fixes that were objected to. If something got worse and
+        no object is suspected, the first half of the objects is settled on its own before the rest.
+        """
         while self._has_time():
             checkpoint = self.workspace.edits
             trial = self._apply_all(subjects)
             overridden = {fix.key for fix in _all_fixes(trial.state) if fix.key in trial.files}
             if overridden:
+                # These were written, but are still needed. The editor retries each once, as the outermost patch.
                 self.workspace.check_out(checkpoint)
                 twice = overridden & self._overridden
                 self.rejected |= dict.fromkeys(twice, "the edit was tried, and did not remove the cause")
@@ -144,6 +150,7 @@ class Search:
                     self._settle(promising)
                     subjects = [subject for subject in subjects if subject not in promising]
                 continue
+            # Something got worse, and no object is suspected.
             edited = list(dict.fromkeys(key.subject for key in trial.files))
             first_half = edited[: len(edited) // 2]
             self._settle(first_half)
@@ -178,7 +185,11 @@ class Search:
         return culprit.key, f"{obstacles[0]}, and without that, {reason}" if obstacles else reason
 
     def _apply_all(self, subjects: Collection[EnvironmentObject]) -> _Trial:
-        """Write fixes and evaluate, until no new one turns up."""
+        """Write all fixes of these objects into the workspace, and return them as a trial with the resulting audits.
+
+        One fix can reveal the need for another, so writing and auditing are repeated until no untried fix is left or
+        the time is up. Fixes that add replicas are written first, in a round of their own.
+        """
         trial = _Trial(self.state)
         while True:
             problems = [fix for fix in _all_fixes(trial.state) if not trial.state[fix.environment].excluded]

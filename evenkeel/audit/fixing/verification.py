@@ -110,15 +110,15 @@ def _unwanted_changes(before: Audited, after: Audited) -> Iterator[tuple[str, li
     if before.excluded and is_changed(before, after):
         yield "the change would also affect an environment that --environment leaves out", []
     causes = (cause for row in before.rows for cell in row.cells for cause in cell.causes)
-    causes = (cause for cause in causes if not candidates.is_held_back(cause, before))
-    scalable = {cause.object for cause in causes if cause.patch and remedies.adds_replicas(cause.patch)}
-    single = {
+    fixable = (cause for cause in causes if not candidates.is_held_back(cause, before))
+    may_get_second_pod = {cause.object for cause in fixable if cause.patch and remedies.adds_replicas(cause.patch)}
+    had_one_pod = {
         old_workload.reference
         for old_workload in all_workloads(before.environment.snapshot)
         if old_workload.effective_replicas == 1
     }
     for workload in all_workloads(after.environment.snapshot):
-        if workload.reference in single - scalable and workload.effective_replicas != 1:
+        if workload.reference in had_one_pod - may_get_second_pod and workload.effective_replicas != 1:
             yield f"{workload.reference} would get a second pod, which may not be safe there", [workload.reference]
 
 

@@ -95,6 +95,12 @@ def copy_repository(root: Path, copied: Sequence[Path], audited: Sequence[Path])
 
 
 def _copy(workspace: Workspace, path: Path, audited: Sequence[Path]) -> None:
+    """Copy a file, a symbolic link or a whole directory of the repository into the workspace.
+
+    A link into the repository is redirected into the copy. Large files are left out unless they may be manifests or
+    charts. So are the directories of tools, such as `.git`, unless they contain an `audited` path. An entry that can't
+    be read is an error only if the audit needs it.
+    """
     target = workspace.root / path.relative_to(workspace.original)
     if path == workspace.root.parent or (os.path.lexists(target) and path != workspace.original):
         return
@@ -106,10 +112,9 @@ def _copy(workspace: Workspace, path: Path, audited: Sequence[Path]) -> None:
     elif path.is_dir():
         target.mkdir(exist_ok=True)
         for entry in path.iterdir():
-            is_needed = any(
-                entry.is_relative_to(audited_path) or audited_path.is_relative_to(entry) for audited_path in audited
-            )
-            if not is_tool_directory(entry) or any(audited_path.is_relative_to(entry) for audited_path in audited):
+            contains_audited = any(audited_path.is_relative_to(entry) for audited_path in audited)
+            is_needed = contains_audited or any(entry.is_relative_to(audited_path) for audited_path in audited)
+            if not is_tool_directory(entry) or contains_audited:
                 with suppress(FileNotFoundError if is_needed else OSError):  # an editor's temporary file may vanish
                     _copy(workspace, entry, audited)
     elif path.is_file() and (path.suffix in _LARGE_INPUTS or path.stat().st_size <= _MAX_OTHER_BYTES):

@@ -98,6 +98,11 @@ class _Editor:
         return not self.text[line_start(self.text, node.start) : node.start].strip()
 
     def _update_mapping(self, node: Node, old: dict[Any, Any], new: dict[Any, Any]) -> Iterator[_Splice]:
+        """Yield the splices (replacements of text) that turn the mapping at `node` from `old` into `new`.
+
+        Existing keys are updated or removed in place. New keys are appended, except for `_LEADING_KEYS`, which go first
+        where the layout allows. A key that the mapping inherits through `<<` is written only if its value changes.
+        """
         written = {key.text for key, _ in node.pairs}
         added = {name: new[name] for name in new if str(name) not in written and (name, new[name]) not in old.items()}
         first_key = node.children[0]
@@ -128,6 +133,11 @@ class _Editor:
         return line_end(self.text, node.end)
 
     def _append(self, node: Node, entries: dict[Any, Any] | list[Any]) -> Iterator[_Splice]:
+        """Yield the splices (replacements of text) that add `entries` at the end of a mapping or list, in its style.
+
+        In block style, they follow the last entry and any comments that are indented below it. In brackets, each gets a
+        line of its own if the last entry has one.
+        """
         if not entries:
             return
         if node.is_block:
@@ -138,7 +148,7 @@ class _Editor:
             end = nested_comments.end() if nested_comments else node.end
             yield _Splice(end, end, self.style.newline + self.style.block(entries, indent))
             return
-        last = node.children[-2 if node.kind == "mapping" else -1]
+        last = node.children[-2 if node.kind == "mapping" else -1]  # the last key, or the last item
         on_own_line = self._starts_line(last)
         margin = self.text[line_start(self.text, last.start) : last.start]
         separator = "," + (self.style.newline + margin if on_own_line else " ")
@@ -157,14 +167,20 @@ class _Editor:
         return _Splice(start, self._last_line_end(node), "".join(self.style.newline + line for line in lines))
 
     def _replace(self, node: Node, key: Node | None, new: Any) -> Iterator[_Splice]:
+        """Yield the splices (replacements of text) that replace the whole value at `node` with `new`.
+
+        Under a `key`, a mapping or list with entries is written as an indented block, unless the old value had entries
+        in brackets. Anything else is written inline, and a string keeps the old value's quotes where that is simple.
+        """
         is_collection = isinstance(new, dict | list) and bool(new)
         after_colon = self.text.find(":", key.end) + 1 if key is not None else node.start
-        if key is not None and is_collection and not (node.style == "flow" and node.children):
+        has_entries_in_brackets = node.style == "flow" and bool(node.children)
+        if key is not None and is_collection and not has_entries_in_brackets:
             nested = self.style.mapping_indent if isinstance(new, dict) else self.style.dash_indent
             end = self._last_line_end(node)
             yield _Splice(after_colon, node.end, "")
             yield _Splice(end, end, self.style.newline + self.style.block(new, column(self.text, key.start) + nested))
-        elif key is not None and (node.is_block or node.start == node.end):
+        elif key is not None and (node.is_block or node.start == node.end):  # no value follows on the key's line
             yield _Splice(after_colon, node.end, " " + self.style.inline(new))
         elif node.style == "'" and isinstance(new, str) and "\n" not in new:
             yield _Splice(node.start, node.end, "'" + new.replace("'", "''") + "'")

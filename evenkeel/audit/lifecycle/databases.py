@@ -61,6 +61,12 @@ _BACKUP_TOOL = re.compile(
 
 def check_operator_resources(view: View, expect: Expect) -> None:
     """Check the custom resources of PostgreSQL, MySQL, MariaDB and MongoDB operators for members and backups."""
+    _check_operator_members(view, expect)
+    _check_operator_backups(view, expect)
+
+
+def _check_operator_members(view: View, expect: Expect) -> None:
+    """Expect each database to have a standby, or enough members for a quorum if it needs one."""
     quorum = thresholds.MIN_QUORUM
     for kind, field, default, needs_quorum in OPERATOR_KINDS:
         for resource in view.list_objects(kind):
@@ -87,6 +93,10 @@ def check_operator_resources(view: View, expect: Expect) -> None:
         replicates = count < 2 or galera or get_nested(maria.spec, "replication.enabled") is True
         message = "its members don't replicate: neither galera nor replication is enabled"
         expect(maria, replicates, message, path="spec.galera.enabled", value=get_nested(maria.spec, "galera.enabled"))
+
+
+def _check_operator_backups(view: View, expect: Expect) -> None:
+    """Expect each database to have a scheduled backup. The result is uncertain if one may be configured elsewhere."""
     for zalando in view.list_objects(ZalandoPostgres):
         if zalando.spec.get("enableLogicalBackup") is not True:
             expect.uncertain(zalando, "its backups are configured in the operator, which was not checked")
@@ -140,7 +150,12 @@ def _has_enabled_entry(resource: CustomResource, path: str) -> bool:
 
 
 def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
-    """Check databases that no operator manages for replication, failover and backups."""
+    """Check databases that no operator manages for replication, failover and backups.
+
+    A MongoDB replica set, Galera and group replication need enough members for a quorum. A database with a failover
+    tool, such as Patroni, needs a standby. Any other database fails the check, however many pods it has. A CronJob or a
+    Velero Schedule must back up the namespace; for manifests, the lack of one is only uncertain.
+    """
     snapshot = workloads.snapshot
     quorum = thresholds.MIN_QUORUM
     backed_up = snapshot.derive(_backed_up_namespaces)

@@ -77,14 +77,24 @@ class Pipeline:
             value=names,
         ):
             return
-        for output in storing_outputs if self.position_key == FLUENTD_POSITION_KEY else ():
+        if self.position_key == FLUENTD_POSITION_KEY:
+            self._check_fluentd_buffers(storing_outputs, config, expect)
+        elif self.position_key == FLUENT_BIT_POSITION_KEY:
+            self._check_fluent_bit_buffers(config, expect)
+
+    def _check_fluentd_buffers(self, storing_outputs: list[Section], config: ConfigMap, expect: Expect) -> None:
+        """Expect each output to buffer in a file, unless it writes to a file itself."""
+        for output in storing_outputs:
             buffer_type = output.buffer.type
             message = f"output {output.type} buffers in memory: a restart loses unsent records"
             path = f"data: match {output.argument or '**'} buffer.@type"
             expect(
                 config, buffer_type.startswith("file") or output.type == "file", message, path=path, value=buffer_type
             )
-        for index, tail in enumerate(self.tail_inputs if self.position_key == FLUENT_BIT_POSITION_KEY else ()):
+
+    def _check_fluent_bit_buffers(self, config: ConfigMap, expect: Expect) -> None:
+        """Expect each tail input to buffer in the file system, at a path that the service section sets."""
+        for index, tail in enumerate(self.tail_inputs):
             buffer_type = tail.values.get("storage.type", "")
             message = "a tail input buffers in memory: a restart loses unsent log records"
             if expect(

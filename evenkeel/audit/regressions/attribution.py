@@ -49,14 +49,17 @@ class _Inputs:
 
 
 def attribute(difference: Difference, edits: ObjectEdits, lines: Sequence[ChangedLine], tree: BaseTree) -> Difference:
-    """Return a difference with the edit and the line that cause it. Without a changed line, it has its object's."""
+    """Return `difference` with the edit of an object that most likely causes it, and with the line to point to.
+
+    That is the changed line that best fits the edit. If there is none, the difference keeps the line that it has, or
+    else gets the place where the edited object, or one of its own objects, is defined.
+    """
     edit = edits.likeliest(difference)
     if edit is not None and (line := _likeliest_line(edit, _inputs(edit.reference, edits, tree), lines)):
         return replace(difference, edit=edit.describe(), source=line.source)
     references = [edit.reference] if edit else []
-    objects = [
-        objects[name] for name in references + difference.objects for objects in edits.objects[::-1] if name in objects
-    ]
+    before, after = edits.objects
+    objects = [side[name] for name in references + difference.objects for side in (after, before) if name in side]
     sources = (SourceLine(file=relative_path(str(tree.in_work_tree(Path(o.file)))), line=o.line or 1) for o in objects)
     return replace(difference, edit=edit.describe() if edit else "", source=difference.source or next(sources, None))
 

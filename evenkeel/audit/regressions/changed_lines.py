@@ -92,9 +92,11 @@ def _document_starts(lines: list[str]) -> list[int]:
 
 
 def _hunks(old: list[str], new: list[str]) -> Iterator[tuple[range, range]]:
-    """Yield the indices that were deleted and added at each place.
+    """Yield, for each place where the texts differ, the indices of the deleted `old` and the added `new` lines.
 
-    `difflib` can take cubic time, so it compares only short stretches. A longer one counts as replaced.
+    `difflib` can take cubic time, so long texts are first split at anchors, which are lines that occur once in each.
+    Each stretch between two anchors is trimmed of the equal lines at its ends, and then compared. A stretch that is
+    still too long counts as replaced.
     """
     anchors = _anchors(old, new) if len(old) * len(new) > _MAX_COMPARED_LINE_PAIRS else []
     for (old_start, new_start), (old_end, new_end) in pairwise([(-1, -1), *anchors, (len(old), len(new))]):
@@ -103,7 +105,7 @@ def _hunks(old: list[str], new: list[str]) -> Iterator[tuple[range, range]]:
             deleted, added = deleted[1:], added[1:]
         while deleted and added and old[deleted[-1]] == new[added[-1]]:
             deleted, added = deleted[:-1], added[:-1]
-        if not 0 < len(deleted) * len(added) <= _MAX_COMPARED_LINE_PAIRS:
+        if not deleted or not added or len(deleted) * len(added) > _MAX_COMPARED_LINE_PAIRS:
             yield deleted, added
             continue
         matcher = SequenceMatcher(None, [old[at] for at in deleted], [new[at] for at in added], autojunk=False)

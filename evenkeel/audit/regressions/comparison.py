@@ -34,19 +34,29 @@ from evenkeel.base.result.model import Run, Verdict
 def compare(
     old: Audited | None, new: Audited, change: Change, lines: Sequence[ChangedLine], profile: Profile
 ) -> EnvironmentComparison:
-    """Return the differences in one environment, those that fail first. `old` is None if it is new."""
+    """Return how the audit of one environment differs from its audit in the base, with the failures first.
+
+    The base is the Git revision with which the change is compared, and `old` is None if it lacks the environment. The
+    differences in services and findings are merged, so that each problem appears once, and each is traced to one of the
+    changed `lines`. Further checks add what the two audits can't show, such as a service that is no longer audited.
+
+    A gap is input that could not be evaluated. If the change adds one, whatever seems to be better or gone may only be
+    unread, so it is not reported. An environment that does not gate is only reported: its differences do not fail.
+    """
     tree = change.tree
     old_environment, old_run = (old.environment, old.run) if old else (None, None)
     current_gaps = gaps.all_gaps(new.environment, new.run, tree)
     old_gaps = gaps.all_gaps(old.environment, old.run, tree) if old else []
     edits = ObjectEdits(old_environment, new.environment)
     if change.is_declared and not new.run.strict:
+        # No commit shows whether the gaps in generated files are new, so they are taken to be old.
         old_gaps += gaps.of_unknown_age(current_gaps, new.environment, tree)
     added_gaps, known_gaps = gaps.split_by_age(
         old_gaps, current_gaps, gaps.moved_sources(old_environment, new.environment)
     )
     new_gaps = [gaps.new_gap(gap, lines) for gap in added_gaps]
     edited_gaps = list(gaps.edited_gaps(known_gaps, lines, edits, tree, strict=new.run.strict))
+
     abandoned = services.abandoned_services(old, new) if old and not new_gaps else {}  # its pods may only be unread
     of_services = list(services.service_differences(old_run, new, abandoned))
     of_findings = _without_remaining_causes(findings.finding_differences(old_run, new.run), of_services, new.run)
@@ -67,20 +77,18 @@ def compare(
         settings.named_as_in_checkout(difference, tree) for difference in _without_false_improvements(differences)
     ]
     located = [attribute(difference, edits, lines, tree) for difference in differences]
+
     rows = services.rows_by_name(new.run).values()
     failures = sum(cell.fails for row in rows for cell in row.cells) + len(list(findings.counted_findings(new.run)))
     new_failures = sum(difference.fails for difference in of_findings) + sum(map(_failing_cells, of_services))
     coverage = new.run.coverage or Coverage()
+
     all_differences = [*new_gaps, *edited_gaps, *located]
     all_differences += foreign_policies.changed_policies(change, edits, strict=new.run.strict) if old else ()
     if not new.gates:
         all_differences = [replace(difference, fails=False) for difference in all_differences]
     if old and not new_gaps:
-        lost = change.lost_from(old)
-        explained = {difference.subject for difference in all_differences if difference.fails}
-        lost = [difference for difference in lost if difference.subject not in explained]
-        subjects = {difference.subject for difference in lost}
-        all_differences = [*lost, *(difference for difference in all_differences if difference.subject not in subjects)]
+        all_differences = _with_no_longer_audited(all_differences, change.lost_from(old))
     if new.gates and not new.environment.snapshot.live:
         all_differences += change.skipped_workloads(new)
         all_differences += deployment.unsupported_assumptions(change, new.environment, edits)
@@ -98,6 +106,17 @@ def compare(
         known_failures=max(0, failures - new_failures),
         known_gaps=len(known_gaps) + (0 if new_gaps else coverage.unknown_workloads),
     )
+
+
+def _with_no_longer_audited(differences: Sequence[Difference], lost: Sequence[Difference]) -> list[Difference]:
+    """Return `differences` with those in `lost`, which are about what is still defined but no longer audited.
+
+    A subject that already has a failure keeps its differences. For any other, the one in `lost` replaces them.
+    """
+    failing = {difference.subject for difference in differences if difference.fails}
+    added = [difference for difference in lost if difference.subject not in failing]
+    replaced = {difference.subject for difference in added}
+    return [*added, *(difference for difference in differences if difference.subject not in replaced)]
 
 
 def untouched(audited: Audited, tree: BaseTree) -> EnvironmentComparison:
@@ -207,12 +226,18 @@ def _without_remaining_causes(
 
 
 def _merge_causes(of_services: Sequence[Difference], of_findings: Sequence[Difference]) -> list[Difference]:
-    """Return each problem once: a finding that is the cause of a service's difference becomes a part of it."""
+    """Return each problem once: a finding that is the cause of a service's difference becomes a part of it.
+
+    A finding is such a cause if the service's changed cells name its control and its object, and if both differences
+    agree in their direction and in whether they fail. The service's difference then takes over the finding's fields and
+    control. The other findings follow unchanged.
+    """
     merged = []
     explained: list[Difference] = []
     for service in of_services:
         causes = {(id_, cause.object) for cell in _cells(service) for cause in cell.causes for id_ in cause.controls}
-        causes |= {(service.control, name) for name in service.objects[:1]}  # for one that is down
+        # A service that is down has no cells. Its cause is its own control with its first object.
+        causes |= {(service.control, name) for name in service.objects[:1]}
         related = [
             finding
             for finding in of_findings

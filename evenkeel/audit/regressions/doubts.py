@@ -17,20 +17,22 @@ from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
 def new_doubts(old_run: Run | None, new_run: Run, edits: ObjectEdits) -> Iterator[Difference]:
     """Yield a difference for each object or control that can't be checked now, unless that was so in the base too.
 
-    Every such difference fails a strict run. It also fails a normal run if the object worked in the base, and now
-    refers to something that was removed or that could only be in unread input.
+    A doubt is a control's note that it could not check an object. An object is reported if it has more doubts than in
+    the base. Every such difference fails a strict run. It also fails a normal run if the object worked in the base, and
+    now refers to something that was removed or that could only be in unread input.
     """
+    old_objects, _ = edits.objects
     old_controls = {control.id: control for control in (old_run.controls if old_run else ())}
     for control in (candidate for candidate in new_run.controls if candidate.id != MATRIX_CONTROL):
         old = old_controls.get(control.id)
-        known = _doubts_by_object(old)
-        failed = {finding.object for finding in old.findings} if old else set()
+        old_doubts = _doubts_by_object(old)
+        failed_before = {finding.object for finding in old.findings} if old else set()
         for name, doubts in _doubts_by_object(control).items():
-            if len(doubts) <= len(known[name]):
+            if len(doubts) <= len(old_doubts[name]):
                 continue
-            added = [doubt for doubt in doubts if doubt not in known[name]] or doubts
+            added = [doubt for doubt in doubts if doubt not in old_doubts[name]] or doubts
             is_broken = any(doubt.unless_unread for doubt in added) or edits.refers_to_removed(name)
-            worked = name in edits.objects[0] and name not in failed
+            worked = name in old_objects and name not in failed_before
             yield _difference(name, added[0].message, control.id, fails=new_run.strict or (worked and is_broken))
         if control.verdict is Verdict.UNKNOWN and not control.doubts and not (old and old.verdict is Verdict.UNKNOWN):
             message = f"{control.id} can't be evaluated: {control.reason}"

@@ -35,7 +35,8 @@ def pair_environments(current: Sequence[Environment], base: Sequence[Environment
     """Return the environments of the base, keyed by their current names. A new environment has no entry.
 
     Environments with the same name are paired first. The rest are paired by how many objects and gaps they share,
-    because a name changes when a directory is renamed, and also depends on which other environments exist.
+    because a name changes when a directory is renamed, and also depends on which other environments exist. Such a
+    pair must share at least half of the smaller environment, and the most similar pairs are formed first.
     """
     names = {environment.name for environment in current}
     pairs = {environment.name: environment for environment in base if environment.name in names}
@@ -48,7 +49,8 @@ def pair_environments(current: Sequence[Environment], base: Sequence[Environment
             shared = len(new & old)
             if shared and shared >= _MIN_SHARED_FRACTION * min(len(new), len(old)):
                 identical = _identical_documents(environment, remaining[old_name])
-                candidates.append((-shared / len(new | old), -identical, environment.name, old_name))
+                similarity = shared / len(new | old)
+                candidates.append((-similarity, -identical, environment.name, old_name))
     for *_, name, old_name in sorted(candidates):
         if name not in pairs and old_name in remaining:
             pairs[name] = remaining.pop(old_name)

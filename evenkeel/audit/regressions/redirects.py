@@ -48,20 +48,25 @@ class _Origin(NamedTuple):
 
 
 def find_redirects(tree: BaseTree, current: Sequence[Environment], base: Sequence[Environment]) -> Iterator[Difference]:
-    """Yield each new GitOps source that the audit may mistake for the checkout, and each changed `.sourceignore`."""
+    """Yield each new GitOps source that the audit may mistake for the checkout, and each changed `.sourceignore`.
+
+    An origin is a repository, with the revision and the ignored files, from which Flux or Argo CD deploys. A new origin
+    is reported if the audit may read the checkout in its place, or if Flux's bootstrap file names it. It is not
+    reported if it is exactly the checkout: the same repository, on its default branch, with no files ignored.
+    """
     checkout = Repository(tree.work_tree)
     remotes = {_Origin.parse(url) for url in remote_urls(checkout)}
-    known, origins = _origins(base), _origins(current)
+    base_origins, origins = _origins(base), _origins(current)
     # Without a remote, only the base shows which repository this is.
-    own = {(remote.host, remote.project) for remote in remotes or known or origins}
-    for origin in sorted(origins.keys() - known.keys()):
+    own_repositories = {(origin.host, origin.project) for origin in remotes or base_origins or origins}
+    for origin in sorted(origins.keys() - base_origins.keys()):
         document = origins[origin]
         may_be_read_here = not remotes or not origin.host or origin.name in {remote.name for remote in remotes}
-        is_checkout = (origin.host, origin.project) in own and not origin.revisions and not origin.ignore
+        is_checkout = (origin.host, origin.project) in own_repositories and not origin.revisions and not origin.ignore
         if (may_be_read_here or document.location.file.name == BOOTSTRAP_FILE) and not is_checkout:
             source = SourceLine(file=relative_path(str(document.location.file)), line=document.location.line)
             yield _redirect(document.reference, "has a new source, URL, revision or list of ignored files", source)
-    for file in tree.changed_files if known else ():
+    for file in tree.changed_files if base_origins else ():
         if file.name == ".sourceignore":
             name = relative_path(str(file))
             yield _redirect(name, "was changed", SourceLine(file=name, edit="changed"))

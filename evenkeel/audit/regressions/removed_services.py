@@ -22,7 +22,11 @@ from evenkeel.model.dependencies.graph import build_graph
 
 
 def stranded_callers(old: Audited, new: Audited, edits: ObjectEdits, profile: Profile) -> Iterator[Difference]:
-    """Yield each service that still calls a removed Service. It fails unless that dependency was soft."""
+    """Yield a difference for each service that still calls a Service that the change removes.
+
+    The calls are found by putting the removed Services back into the new snapshot, and building its dependency graph.
+    The difference fails unless the dependency was soft in the base, which means that the caller works without it.
+    """
     before, after = edits.objects
     removed = {name: obj for name, obj in before.items() if isinstance(obj, Service) and name not in after}
     if not removed:

@@ -30,20 +30,23 @@ def rows_by_name(run: Run | None) -> dict[str, Row]:
 def service_differences(old_run: Run | None, new: Audited, abandoned: Mapping[str, str]) -> Iterator[Difference]:
     """Yield the services that became worse, unknown or better, and those that were removed.
 
-    `abandoned` is a result of `abandoned_services`.
+    Each service is a row of the failure matrix. A service that goes down or recovers gets one difference. Any other
+    gets one for each direction in which its cells changed. A row has `probed_as` if requests reach it, normally through
+    a Service. `abandoned` maps the Services that have lost all their pods to the reason.
     """
     old_rows, new_rows = rows_by_name(old_run), rows_by_name(new.run)
-    counts = new.run.matrix is not None and new.run.matrix.evaluated
+    matrix_counts = new.run.matrix is not None and new.run.matrix.evaluated  # otherwise no difference fails
     # A row is named after its first Service, which may change while its pods stay.
     by_workloads = {frozenset(row.workloads): row for row in old_rows.values() if row.workloads}
-    continued = {frozenset(row.workloads) for row in new_rows.values() if row.workloads and row.probed_as}
+    still_served = {frozenset(row.workloads) for row in new_rows.values() if row.workloads and row.probed_as}
     for name, row in new_rows.items():
         old = old_rows.get(name) or by_workloads.get(frozenset(row.workloads))
         was_down = old is not None and bool(old.down_reason)
-        if row.down_reason and not (old and was_down and (row.waived or not old.waived)):
+        lost_waiver = old is not None and old.waived and not row.waived
+        if row.down_reason and (not was_down or lost_waiver):
             message = f"{name} is down: {row.down_reason}"
             yield _with_cause(
-                _about_row(row, Direction.WORSE, message, fails=counts and not row.waived), row.down_cause
+                _about_row(row, Direction.WORSE, message, fails=matrix_counts and not row.waived), row.down_cause
             )
         elif was_down and not row.down_reason and any(cell.effect is not Effect.UNKNOWN for cell in row.cells):
             yield _about_row(row, Direction.BETTER, f"{name} is no longer down")
@@ -53,16 +56,20 @@ def service_differences(old_run: Run | None, new: Audited, abandoned: Mapping[st
                 changes_by_direction.pop(Direction.BETTER, None)  # no request fails, because none arrives any more
             for direction, changes in changes_by_direction.items():
                 related = (old_rows if direction is Direction.BETTER else {}) | new_rows
-                yield _about_cells(row, direction, changes, related, counts=counts, is_new=old is None)
+                yield _about_cells(row, direction, changes, related, counts=matrix_counts, is_new=old is None)
+
     for name, why in abandoned.items():
         if not (name in new_rows and new_rows[name].probed_as):  # otherwise its row says that it is down
             row = old_rows.get(name) or Row(name=name)
-            yield _about_row(row, Direction.WORSE, f"{name} goes down: its Service remains, but {why}", fails=counts)
+            yield _about_row(
+                row, Direction.WORSE, f"{name} goes down: its Service remains, but {why}", fails=matrix_counts
+            )
+
     remaining = {name_as_row(obj) for obj in objects_by_reference(new.environment).values() if isinstance(obj, Service)}
     for name in sorted(old_rows.keys() - abandoned.keys()):
         keeps_address = name in remaining or not old_rows[name].probed_as
-        if name not in new_rows and keeps_address and frozenset(old_rows[name].workloads) in continued:
-            continue
+        if name not in new_rows and keeps_address and frozenset(old_rows[name].workloads) in still_served:
+            continue  # its pods only have a row of another name now
         if name not in new_rows:
             yield _about_row(old_rows[name], Direction.NEUTRAL, f"{name} was removed")
         elif old_rows[name].probed_as and not new_rows[name].probed_as:
@@ -72,21 +79,24 @@ def service_differences(old_run: Run | None, new: Audited, abandoned: Mapping[st
 def abandoned_services(old: Audited, new: Audited) -> dict[str, str]:
     """Return the Services that still exist but have lost all their running pods, as a map from row name to reason.
 
-    A Service that only moved to another namespace counts as still existing.
+    A Service qualifies if it led to a workload that was up in the base, and now leads to none that has a row in the
+    failure matrix. A Service that only moved to another namespace counts as still existing.
     """
     before, after = (
         {name: obj for name, obj in objects_by_reference(side.environment).items() if isinstance(obj, Service)}
         for side in (old, new)
     )
     added = {service.name: service for name, service in after.items() if name not in before}
-    served = {workload for row in rows_by_name(old.run).values() if not row.down_reason for workload in row.workloads}
-    running = {workload for row in rows_by_name(new.run).values() for workload in row.workloads}
+    up_before = {
+        workload for row in rows_by_name(old.run).values() if not row.down_reason for workload in row.workloads
+    }
+    running_now = {workload for row in rows_by_name(new.run).values() for workload in row.workloads}
     abandoned = {}
     for name, service in before.items():
         successor = after.get(name) or added.get(service.name)
-        workloads = served & _behind(service, old) if served else set()
-        if successor and workloads and running.isdisjoint(_behind(successor, new)):
-            why = "no pod runs for it" if running.isdisjoint(workloads) else "no longer leads to its pods"
+        old_backends = up_before & _behind(service, old) if up_before else set()
+        if successor and old_backends and running_now.isdisjoint(_behind(successor, new)):
+            why = "no pod runs for it" if running_now.isdisjoint(old_backends) else "no longer leads to its pods"
             abandoned[name_as_row(service)] = why
     return abandoned
 
@@ -98,16 +108,22 @@ def _behind(service: Service, audited: Audited) -> set[str]:
 
 
 def _cell_changes(old: Row | None, new: Row) -> dict[Direction, list[CellChange]]:
+    """Return the cells of a service that changed, grouped by direction. `old` is None if the service is new.
+
+    A cell is also worse if it fails now because it has lost its waiver or has another limit. A cell that the base lacks
+    is worse if it exceeds its limit, and unknown if nothing at all is known about the service.
+    """
     old_cells = {cell.scenario: cell for cell in old.cells} if old else {}
-    is_unknown = all(cell.effect is Effect.UNKNOWN for cell in new.cells)
+    is_row_unknown = all(cell.effect is Effect.UNKNOWN for cell in new.cells)
     changes: dict[Direction, list[CellChange]] = defaultdict(list)
     for cell in new.cells:
         before = old_cells.get(cell.scenario)
         if before is not None:
-            lost_waiver = cell.fails and (before.waived or (before.allowed_s != cell.allowed_s and not before.fails))
-            direction = Direction.WORSE if lost_waiver else compare(before, cell)
+            met_other_limit = before.allowed_s != cell.allowed_s and not before.fails
+            is_no_longer_accepted = cell.fails and (before.waived or met_other_limit)
+            direction = Direction.WORSE if is_no_longer_accepted else compare(before, cell)
         else:
-            direction = Direction.WORSE if cell.exceeds_limit else Direction.UNKNOWN if is_unknown else None
+            direction = Direction.WORSE if cell.exceeds_limit else Direction.UNKNOWN if is_row_unknown else None
         if direction:
             changes[direction].append(CellChange(before=before, after=cell))
     return changes
@@ -130,12 +146,17 @@ def _with_cause(difference: Difference, cause: Cause | None) -> Difference:
 def _about_cells(
     row: Row, direction: Direction, changes: list[CellChange], rows: dict[str, Row], *, counts: bool, is_new: bool
 ) -> Difference:
-    """Return one difference for these cells, worded after the one that a reader meets first."""
+    """Return one difference for all cells of a service that changed in the same direction.
+
+    The message and the remedy are those of the worst cell. For an improvement, the causes come from the old cells.
+    `rows` are used to look up the dependencies through which the outage reaches the service. The difference can fail
+    only if `counts` says that the failure matrix counts for the verdict.
+    """
     is_better = direction is Direction.BETTER
     cells = [change.before if is_better and change.before else change.after for change in changes]
     worst = _worst(cells)
     causes = [*worst.causes, *(cause for cell in cells for cause in cell.causes)]
-    chain = [name for service in reversed(worst.chain) if service in rows for name in _objects(rows[service])]
+    dependencies = [name for service in reversed(worst.chain) if service in rows for name in _objects(rows[service])]
     # A service that could be evaluated and no longer can, like a new one that can't, is a new gap.
     fails = direction is Direction.UNKNOWN or (not is_better and any(cell.fails for cell in cells))
     return Difference(
@@ -145,7 +166,7 @@ def _about_cells(
         subject=row.name,
         message=f"{row.name} is less affected" if is_better else _describe(row, worst, is_new=is_new),
         cells=changes,
-        objects=list(dict.fromkeys([*(cause.object for cause in causes), *chain, *_objects(row)])),
+        objects=list(dict.fromkeys([*(cause.object for cause in causes), *dependencies, *_objects(row)])),
         remedy=worst.causes[0].remedy if worst.causes and not is_better else "",
     )
 

@@ -67,6 +67,12 @@ class Sides:
 def read(tree: BaseTree, settings: Settings, options: RenderOptions, patterns: Sequence[str]) -> Sides:
     """Return the environments that the base declares and the change touches, or else all that are discovered.
 
+    A declaration is the list of environments in the policy. Three versions of it matter: `newest` is that of the base
+    branch's latest commit, `older` that of the merge base, and `proposed` that of the work tree. `approved` is the
+    base's declaration, limited to the sources that this branch has. It is compared with `merged`, which is the
+    declaration that merging the change would leave. If the base declares nothing in the audited paths, the environments
+    are discovered from the files instead.
+
     Raises:
         SourceError: A source that the work tree declares does not exist.
         SelectionError: A pattern matches nothing.
@@ -149,6 +155,12 @@ class _Declared:
     proposed: Declaration
 
     def read(self, paths: Sequence[Path], patterns: Sequence[str]) -> Sides:
+        """Render the selected environments that the change touches, both in the work tree and in the base.
+
+        An environment is touched if its declaration has changed, or a file that it may read. `successors` maps the name
+        of each environment in the base to its current name, which differs after a rename. An environment gates if its
+        failures fail the run, and `has_debt` says that the baseline's accepted failures apply to it.
+        """
         old, new = self.approved.environments, self.proposed.environments
         within = dict.fromkeys([*self.proposed.names_within(paths), *self.approved.names_within(paths)])
         names = select_names(list(within), patterns)
@@ -163,6 +175,7 @@ class _Declared:
             predecessor.name: name for name, predecessor in pairs.items()
         }
         gating = self._gating(successors, is_asked_for=bool(patterns))
+        # No commit shows what a generated file held in the base, so only the baseline can tell which failures are old.
         generated = {
             environment.name for environment in current if any(map(self.tree.is_generated, environment.inputs))
         }
@@ -304,7 +317,8 @@ def _from_former_sources(
     """Render an environment from the checkout's files, but with the list of sources that the base declares for it.
 
     Return None if none of those sources exists any more, or if the change declares the same ones. If only some of them
-    are gone, the sources that the change adds take their place.
+    are gone, the sources that the change adds take their place. `old` is the base's declaration and `new` the change's.
+    The `neighbours` are other declared environments, which are known to the renderer but are not rendered.
     """
     if _is_same(old, new):
         return None
@@ -316,10 +330,10 @@ def _from_former_sources(
     former = structs.replace(old, sources=tuple(kept), gate=True)
     if _is_same(former, new):
         return None
-    if new is not None and not (
-        kept := [applicable for source in kept for applicable in _without_patches(source, new, checkout)]
-    ):
-        return None
+    if new is not None:
+        kept = [applicable for source in kept for applicable in _without_patches(source, new, checkout)]
+        if not kept:
+            return None
     environments = {f"{name}/{number}": neighbour for number, neighbour in enumerate(neighbours)}
     environments[name] = structs.replace(former, sources=tuple(kept))
     return _render_existing(Declaration(checkout, environments), [name])[0]

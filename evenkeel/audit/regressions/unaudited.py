@@ -66,7 +66,9 @@ class Change:
     def lost_from(self, old: Audited) -> list[Difference]:
         """Return a difference for each service or source that is no longer audited, although it is still defined.
 
-        `old` is the audit of an environment in the base. The result is empty if that environment does not gate.
+        `old` is the audit of an environment in the base. Each of its workloads is reported if it has left the failure
+        matrix although a file still defines it, or if the chart or overlay that it came from is no longer rendered by
+        itself. The result is empty if that environment does not gate, which means that it can't fail the run.
         """
         if not old.gates:
             return []
@@ -76,12 +78,12 @@ class Change:
         )
         audit = self.audits.get(successor.name) if successor else None
         rows, evaluated = rows_by_name(audit.run if audit else None), _evaluated(audit)
-        remaining = list(objects_by_reference(successor).values()) if successor else []
-        left_out = {obj.name: obj for obj in remaining if obj.reference not in evaluated and _runs_pods(obj)}
-        objects = objects_by_reference(old.environment)
+        current_objects = list(objects_by_reference(successor).values()) if successor else []
+        left_out = {obj.name: obj for obj in current_objects if obj.reference not in evaluated and _runs_pods(obj)}
+        old_objects = objects_by_reference(old.environment)
         lost: dict[str, Difference] = {}
         for row in rows_by_name(old.run).values():
-            for workload in (objects[reference] for reference in row.workloads if reference in objects):
+            for workload in (old_objects[reference] for reference in row.workloads if reference in old_objects):
                 is_gone = row.name not in rows and workload.reference not in evaluated
                 location = self._definition(workload, left_out.get(workload.name)) if is_gone else None
                 difference = (
@@ -108,7 +110,8 @@ class Change:
         """Yield the changed files below `paths` that were not read, but hold manifests or belong to a Helmfile.
 
         The difference fails if the file adds an object. It also fails for a new chart, overlay or unreadable file,
-        because its objects are not known.
+        because its objects are not known. If the policy declares the environments, a file that none of them reads is
+        not deployed, so only the files of Helmfiles that were not rendered are reported.
         """
         read_before = {self.tree.in_work_tree(path) for path in _inputs(base)}
         audited = [Path(os.path.realpath(path)) for path in paths]
@@ -125,27 +128,28 @@ class Change:
             is_of_helmfile = not unrendered.isdisjoint([file, *file.parents])
             if self.is_declared and not is_of_helmfile:
                 continue
-            is_candidate = file.suffix in FILE_SUFFIXES and any(map(file.is_relative_to, audited))
-            if not is_read and any(map(file.is_relative_to, audited)) and self._hides_new_objects(file, applied):
+            is_in_paths = any(map(file.is_relative_to, audited))
+            may_be_manifest = file.suffix in FILE_SUFFIXES and is_in_paths
+            if not is_read and is_in_paths and self._hides_new_objects(file, applied):
                 name = relative_path(str(file))
                 message = f"{name} may define new objects, but is not audited"
                 remedy = "make it a manifest, chart or overlay that is audited, or move it out of the audited path"
                 yield self._difference(name, message, remedy, Location(file))
                 continue
-            if is_read or not (is_candidate or is_of_helmfile):
+            if is_read or not (may_be_manifest or is_of_helmfile):
                 continue
-            objects = list(filter(affects_services, self._documents(file))) if is_candidate else []
+            objects = list(filter(affects_services, self._documents(file))) if may_be_manifest else []
             known = self._documents(self.tree.counterpart(file)) if objects and file not in read_before else []
-            is_new = not {document.reference for document in objects} <= {document.reference for document in known}
+            adds_object = not {document.reference for document in objects} <= {document.reference for document in known}
             name = relative_path(str(file))
             if is_of_helmfile:
                 message = f"{name} was changed, but only a Helmfile that is not rendered uses it"
                 remedy = "review it by hand, or render the Helmfile with --allow-helmfile if you trust the change"
-                yield self._difference(name, message, remedy, Location(file), fails=is_new or strict)
+                yield self._difference(name, message, remedy, Location(file), fails=adds_object or strict)
             elif objects:
                 message = f"{name} defines {objects[0].reference.strip()}, but is not audited as a manifest"
                 remedy = "move it where it is audited or into the overlay that uses it, or out of the audited path"
-                yield self._difference(name, message, remedy, objects[0].location, fails=is_new)
+                yield self._difference(name, message, remedy, objects[0].location, fails=adds_object)
 
     def undeclared_workloads(self) -> Iterator[Difference]:
         """Yield a note for each changed file that no declared environment reads, and that gains a workload."""
@@ -365,6 +369,11 @@ def _defining_file(layer: Path) -> Path | None:
 
 
 def _is_skipped(obj: Object, services_without_row: Sequence[Service]) -> bool:
+    """Return whether the object may serve requests, although the audit skips it because of its kind or annotations.
+
+    The audit skips Jobs, Helm and Argo CD hooks, and ReplicaSets and ReplicationControllers that have an owner. A Job
+    or a hook Pod counts only if it is selected by one of `services_without_row`, which the failure matrix lacks.
+    """
     if isinstance(obj, Job) or (isinstance(obj, Pod) and is_hook(obj)):
         labels = obj.spec.template.metadata.labels if isinstance(obj, Job) else obj.labels
         selectors = (service.spec.selector for service in services_without_row if service.namespace == obj.namespace)

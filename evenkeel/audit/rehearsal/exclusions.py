@@ -17,7 +17,9 @@ from evenkeel.kube.snapshot.views.services import CONTROLLER_ADDED_LABELS
 def find_exclusions(snapshot: Snapshot, refusals: Mapping[Key, str], copied_pods: Iterable[Pod]) -> dict[str, str]:
     """Return why each excluded Service or workload is not rehearsed, by reference such as `Service shop/web`.
 
-    `refusals` is the result of `copying.load`, and `copied_pods` are the pods of the copy after it has settled.
+    A workload is excluded if the copy can't reproduce one of its pods. A Service is excluded if it selects a pod of
+    such a workload, or a label that is set only at run time. `refusals` has the objects that could not be copied, as
+    `copying.load` returns them. `copied_pods` are the pods of the copy after it has settled.
     """
     refusal_by_namespace = _refusals_by_namespace(snapshot, refusals)
     copied_state = {(pod.key, pod.spec.node_name, pod.ready) for pod in copied_pods}
@@ -27,13 +29,13 @@ def find_exclusions(snapshot: Snapshot, refusals: Mapping[Key, str], copied_pods
     exclusions: dict[str, str] = {}
     for pod in pods:
         reference = workload_reference(snapshot, pod)
-        moved = (pod.key, pod.spec.node_name, pod.ready) not in copied_state
+        differs_in_copy = (pod.key, pod.spec.node_name, pod.ready) not in copied_state
         reason = (
             refusal_by_namespace.get(pod.namespace)
-            or refusal_by_namespace.get("")
+            or refusal_by_namespace.get("")  # a refusal that affects every namespace
             or _missing_controller(pod, reference, workloads.get(reference))
             or _unsupported_feature(snapshot, pod)
-            or (f"pod {pod.name} is not in the same state in the copy" if moved else "")
+            or (f"pod {pod.name} is not in the same state in the copy" if differs_in_copy else "")
         )
         if reason:
             exclusions.setdefault(reference, reason)

@@ -100,7 +100,12 @@ class _Source:
                     self._highest_priority[node] = max(priority, self._highest_priority.get(node, priority))
 
     def all_rehearsed(self, row: Row, scenario: Scenario, disruptions: Sequence[Disruption]) -> bool:
-        """Return whether the disruptions include every target with a pod of the row, or one that could preempt it."""
+        """Return whether the disruptions cover every way in which `scenario` can hit the service of `row`.
+
+        For a pod failure or a rollout, that takes each of its workloads. Spot reclamation and an upgrade have only one
+        case. Otherwise it takes each node or zone that runs a pod of the service, or a pod of higher priority, which
+        could preempt one of the service's pods when it moves.
+        """
         labels = {disruption.label for disruption in disruptions}
         pods = [pod for reference in row.workloads for pod in self._pods.get(reference, ())]
         if not pods:
@@ -155,20 +160,26 @@ def _observations(row: Row, scenario: Scenario, results: Sequence[Result]) -> li
 def _compare(row: Row, cell: Cell, observations: list[Observation], source: _Source, comparison: Comparison) -> Cell:
     """Return the estimated `cell`, refuted or confirmed by the `observations`, or else unchanged.
 
-    An outcome that is worse or milder than the estimate is also added to `comparison`. Only a worse outcome changes the
-    cell's effect.
+    An outcome that is worse than the estimate replaces it. An equal outcome confirms it, but only if the rehearsal can
+    show this kind of outage, and has covered the estimated worst case or else every case. A milder outcome changes
+    nothing. Worse and milder outcomes are also added to `comparison`. `source` describes the real cluster, of which the
+    rehearsal used a copy.
     """
+    # What is stuck in the copy does not count as stuck if the real cluster's cloud may resolve it.
     certain = [
         (disruption, _without_lasting_effect(outcome) if source.may_resolve(disruption, outcome) else outcome)
         for disruption, outcome in observations
     ]
     disruption, outcome = _worst(certain)
     # A rehearsal sees which pods are Ready, so it can neither confirm nor refute a race at their termination.
-    if outcome.severity.kind > (Severity.of(Effect.OK) if cell.is_termination_race else cell.severity).kind:
+    expected = Severity.of(Effect.OK) if cell.is_termination_race else cell.severity
+    if outcome.severity.kind > expected.kind:
         comparison.worse.append(Difference(row.name, cell, disruption, outcome))
         return _refuted(row, cell, disruption, outcome, certain)
+    # The copy does not notice the loss of the control plane, so such a disruption confirms nothing.
     faithful = [observation for observation in observations if not source.stops_control_plane(observation[0])]
-    if not faithful or cell.chain or cell.dns_out or cell.is_termination_race or cell.effect is Effect.UNKNOWN:
+    is_due_to_dependency = bool(cell.chain) or cell.dns_out
+    if not faithful or is_due_to_dependency or cell.is_termination_race or cell.effect is Effect.UNKNOWN:
         return cell
     disruptions = [faithful_disruption for faithful_disruption, _ in faithful]
     has_worst_case = cell.effect is not Effect.OK and any(d.label == cell.worst_case_target for d in disruptions)
@@ -232,7 +243,9 @@ def _cause(row: Row, disruption: Disruption, outcome: RehearsedImpact) -> Cause:
 def _inherit_outages(rows: Sequence[Row], worse: Sequence[Difference]) -> list[Row]:
     """Return the rows with each outage that the estimate missed passed on to the services that depend on it.
 
-    The changed cells of those dependent services are marked as estimated, because the rehearsal did not observe them.
+    An outage spreads through all dependencies that are not soft, directly or indirectly, and replaces milder cells of
+    the same scenario. Pod failures, rollouts and operations that are merely blocked are not passed on. The changed
+    cells are marked as estimated, because the rehearsal did not observe them.
     """
     by_name = {row.name: row for row in rows}
     dependents = defaultdict(list)

@@ -117,6 +117,12 @@ def _existing(what: str, name: str, names: Collection[str]) -> str:
 
 
 def _ranked(snapshot: Snapshot, matrix: Matrix, scenario: Scenario, excluded: Collection[str]) -> list[Disruption]:
+    """Return the possible disruptions of a scenario, with those that are most worth rehearsing first.
+
+    A disruption scores a point for each service whose estimated worst case it is, or two if that service would be
+    stuck. Outages that come from a dependency, and those of shared services such as DNS, do not score. Of two
+    disruptions with the same score, the one whose targets have more Ready pods comes first.
+    """
     worst_cases: Counter[str] = Counter()
     for row in matrix.rows:
         for cell in row.cells:
@@ -137,6 +143,7 @@ def _ranked(snapshot: Snapshot, matrix: Matrix, scenario: Scenario, excluded: Co
 
 
 def _candidates(snapshot: Snapshot, matrix: Matrix, scenario: Scenario) -> list[Disruption]:
+    """Return the disruptions that `scenario` can cause in this cluster, such as one for each Ready node or zone."""
     nodes = [node for node in snapshot.list_objects(Node) if node.ready]
     in_matrix = {reference for row in matrix.rows if row.cells for reference in row.workloads}
     match scenario:

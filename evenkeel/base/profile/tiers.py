@@ -102,7 +102,9 @@ def tier_of(tiers: Mapping[str, Tier], services: Sequence[str], workloads: Seque
     of_services = [_matching(tiers, name) for name in services]
     of_workloads = [_matching(tiers, name) for name in workloads]
     candidates = [tier for matching in (*of_services, *of_workloads) for tier in matching]
-    if not any(matches and all(matches) for matches in (of_services, of_workloads)):
+    all_services_match = bool(of_services) and all(of_services)
+    all_workloads_match = bool(of_workloads) and all(of_workloads)
+    if not (all_services_match or all_workloads_match):
         candidates.append(STANDARD_TIER)
 
     def leniency(name: str) -> tuple[bool, float, int]:

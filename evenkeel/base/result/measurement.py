@@ -133,6 +133,11 @@ def _shows_more_harm(measurement: Measurement, cell: Cell) -> bool:
 
 
 def _replaced(row: Row, estimate: Cell, measurement: Measurement) -> Cell:
+    """Return the cell with the measured impact in place of the estimated one, which is kept in its `measured` field.
+
+    The estimate's causes, and its chain of failing dependencies, are kept only if they explain the measured harm. Harm
+    that they do not explain gets a cause that says that it was not predicted.
+    """
     impact = measurement.impact
     is_ok = impact.effect is Effect.OK
     explained = not is_ok and measurement.estimate.effect is not Effect.OK and not measurement.has_other_cause
@@ -165,12 +170,17 @@ def _replaced(row: Row, estimate: Cell, measurement: Measurement) -> Cell:
 
 
 def _could_hide_worse_case(estimate: Cell, measurement: Measurement, *, pods_moved: bool) -> bool:
-    """Return whether any case that the measurement does not cover is estimated to be worse than it."""
+    """Return whether any case that the measurement does not cover is estimated to be worse than it.
+
+    A case is the failure of one particular target, such as a node. If the measurement is not representative of its
+    target, or the cases are not known separately, it is compared with the whole estimate. Otherwise it is compared with
+    the estimates for the other nodes or zones. `pods_moved` says that those estimates may be out of date.
+    """
     if estimate.effect is Effect.UNKNOWN or estimate.blocked:  # probes do not show that a drain or rollout ends
         return not measurement.over_limit
     if not measurement.representative:
         uncovered = [estimate]
-    elif not is_node_or_zone(measurement.target):
+    elif not is_node_or_zone(measurement.target):  # only nodes and zones have estimates of their own
         uncovered = []
     elif pods_moved or estimate.by_target is None:  # the second worst target is not known
         uncovered = [estimate]
@@ -239,6 +249,15 @@ def worst_measurement(row: Row, cell: Cell, experiments: Sequence[Experiment]) -
 
 
 def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measurement | None:
+    """Return what one experiment measured for a cell, and whether that agrees with the estimate.
+
+    The `targets` are the endpoints that were probed, whereas `hit` is what the fault was injected into. The targets
+    that measure exactly this cell are used. If there are none, those that show harm in a related fault are used.
+    `number` is the experiment's position in the report.
+
+    The result is None if the experiment says nothing about the cell: no target fits, or no harm was seen but the
+    measurement is incomplete, or the fault spared the service and did not test an estimated outage.
+    """
     direct = [target for target in experiment.targets if _measures_cell(experiment, target, row, cell)]
     targets = direct or [target for target in experiment.targets if _shows_harm(experiment, target, row, cell)]
     if not targets:
@@ -246,8 +265,8 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
     if _worst_impact(targets, experiment).effect is Effect.OK:  # otherwise the probes measure it more precisely
         targets = [*targets, *_failed_journeys(experiment, row)]
     worst = _worst_impact(targets, experiment)
-    gap = _incomplete_reason(experiment, targets)
-    if gap and worst.effect is Effect.OK:
+    incomplete_reason = _incomplete_reason(experiment, targets)
+    if incomplete_reason and worst.effect is Effect.OK:
         return None
     hit = experiment.target.partition(" (")[0]
     # An observed drain moves pods to nodes that had none when the estimate was made.
@@ -260,7 +279,9 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
     doubt = _missed_case_reason(row, estimate, experiment, hit, by_user=by_user)
     if not direct:
         doubt = doubt or "the fault is only one case of this scenario"
-    agreement, reason = _compare(estimate, worst, experiment, gap, doubt or _too_rare_reason(estimate, targets))
+    agreement, reason = _compare(
+        estimate, worst, experiment, incomplete_reason, doubt or _too_rare_reason(estimate, targets)
+    )
     return Measurement(
         impact=worst,
         agreement=agreement,
@@ -271,7 +292,7 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
         target=hit,
         estimate=estimate,
         over_limit=_is_over_limit(worst, targets, cell.allowed_s),
-        representative=not gap and not doubt and not unhurt_bystander,
+        representative=not incomplete_reason and not doubt and not unhurt_bystander,
         has_other_cause=bool(cell.chain and experiment.hit) and _missed_cause(row, cell, experiment),
     )
 
@@ -297,10 +318,16 @@ def _missed_cause(row: Row, cell: Cell, experiment: Experiment) -> bool:
 
 
 def _measures_cell(experiment: Experiment, target: Target, row: Row, cell: Cell) -> bool:
-    """Return whether the experiment caused the scenario of `cell`, and `target` probed the service of `row`."""
+    """Return whether the experiment caused the scenario of `cell`, and `target` probed the service of `row`.
+
+    `target` is an endpoint that was probed. The experiment's fault must be the one that tests the cell, or the one that
+    applies the same scenario to the leader of the service. A `shared` row is a service that all others need, such as
+    the API. If a row `shares_workload` with other rows, only a probe of its own Service counts.
+    """
     if row.shares_workload and target.service != row.name:
         return False
     if experiment.fault and experiment.fault == cell.fault and target.kind == row.probed_as:
+        # A pod failure or a rollout hits one workload. Unless `hit` can tell, that must be the experiment's own.
         hit_unknown = row.shared or experiment.hit is None
         if cell.scenario.traits.hits_one_workload and hit_unknown and experiment.application not in row.workloads:
             return False
@@ -310,7 +337,11 @@ def _measures_cell(experiment: Experiment, target: Target, row: Row, cell: Cell)
 
 
 def _shows_harm(experiment: Experiment, target: Target, row: Row, cell: Cell) -> bool:
-    """Return whether requests to the service of `row` failed in some case of the scenario, whichever pods it hit."""
+    """Return whether requests to the service of `row` failed in some case of the scenario, whichever pods it hit.
+
+    `target` is an endpoint that was probed, and must belong to that service. A case of the scenario is the fault that
+    tests the cell, a related fault, or a disruption of that kind that was observed instead of injected.
+    """
     faults = (cell.fault, *RELATED_FAULTS.get(cell.scenario, ()))
     is_case = (experiment.fault and experiment.fault in faults) or cell.scenario in (experiment.observed or ())
     if not is_case or target.kind != row.probed_as:
@@ -339,7 +370,12 @@ def _is_over_limit(impact: Impact, targets: Sequence[Target], allowed_s: float |
 
 
 def _missed_case_reason(row: Row, estimate: Cell, experiment: Experiment, hit: str, *, by_user: bool) -> str:
-    """Return why the experiment may not have caused or noticed the estimated case, or an empty string."""
+    """Return why the experiment may not have caused or noticed the estimated case, or an empty string.
+
+    `hit` is what the fault was injected into, such as "Node a". `by_user` says that the probes were more than the
+    default ones for an application, such as requests that the user defined. Only those are trusted to reach the
+    dependencies in `estimate.chain`. An estimated overload shows only if the experiment offered enough load.
+    """
     if estimate.chain and not by_user:
         return "the estimate is for requests that need another service, and the probes may not"
     if (workload := _overloaded_workload(estimate)) and not any(
@@ -384,6 +420,14 @@ def _incomplete_reason(experiment: Experiment, targets: Sequence[Target]) -> str
 
 
 def _compare(cell: Cell, observed: Impact, experiment: Experiment, gap: str, doubt: str) -> tuple[Agreement, str]:
+    """Return whether the `observed` impact confirms or refutes the estimated `cell`, and the reason if unconfirmed.
+
+    An impact that is clearly worse refutes the estimate, unless a machine that was starved of CPU may explain it. Any
+    other impact is inconclusive if there is a `gap`: a reason why the real impact may be worse than the measured one.
+    An impact that is clearly better refutes the estimate too, unless there is a `doubt`: a reason why the experiment
+    may have missed the estimated case. A share of failed requests within the sampling error counts as the estimated
+    one.
+    """
     if cell.effect is Effect.UNKNOWN:
         return Agreement.INCONCLUSIVE, "there is no estimate"
     estimated = estimated_impact(cell)

@@ -8,7 +8,11 @@ REACHABLE_ONLY = "shows that it is reachable, not that it works"
 
 
 def describe_probes(*experiments: Experiment) -> str:
-    """Return one sentence for each application; empty when nothing was measured or the probes were not recorded."""
+    """Return a sentence for each application that says with which requests it was probed, or that it was not.
+
+    If none of its probes is a real request, such as when all are health checks, the sentence warns that they show only
+    that it is reachable. The result is empty if the experiments name no probed or unprobed application.
+    """
     by_application: dict[str, list[Target]] = {}
     for experiment in experiments:
         for target in experiment.targets:

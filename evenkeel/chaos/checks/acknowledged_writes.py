@@ -80,14 +80,20 @@ def of_api(samples: Sequence[Sample], read: ApiWrites, times: FaultTimes, clock:
 
 
 def of_data(data: DataWrites, times: FaultTimes, clock: Clock) -> Check:
-    """Check the writes to the system of `--data`, and that its registers are linearizable."""
+    """Check the writes to the database or queue that `--data` names, and that its registers are linearizable.
+
+    A register is a single key that the clients read and overwrite. The check fails if a write was lost, duplicated,
+    reordered or stored despite a refusal, or if a register went back to an older value. Otherwise it is unknown if the
+    evidence is incomplete, and passes if it is complete.
+    """
     writers = data.by_writer()
     writes = {number: write for writer in writers for number, write in writer.items()}
     calls = CallHistory.of(writes.values())
     found = {} if data.stored is None else violations(writers, data.stored, data.refused)
     stale, doubts = _check_registers(data.operations, clock)
     failures = [*_describe(found, writes, clock), *stale]
-    if LOST in found and len(found[LOST]) == sum(write.ok for write in calls.calls):
+    has_lost_all = LOST in found and len(found[LOST]) == sum(write.ok for write in calls.calls)
+    if has_lost_all:
         failures.append("the system lost everything, or another server responds at its address")
     elif LOST in found or stale:
         failures.append(f"to keep them, {data.advice}")

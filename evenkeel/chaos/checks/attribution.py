@@ -77,9 +77,10 @@ def find_disruptions(
 ) -> list[Disruption]:
     """Group the node episodes and pod losses into disruptions, and return them in the order of their start.
 
-    A pod loss belongs to the disruption of its node if that explains it. Otherwise the losses of one rollout form one
-    disruption, and any other loss is a disruption of its own. `detection_s` is how long Kubernetes may take to notice a
-    failed node.
+    An episode is a period in which a node was out of service, and a loss is a pod that went out of service. Each
+    episode becomes a disruption. A loss belongs to the disruption of its node if that explains it. Otherwise the losses
+    of one rollout form one disruption, and any other loss is a disruption of its own. `detection_s` is how long
+    Kubernetes may take to notice a failed node.
     """
     by_node: dict[str, list[Disruption]] = defaultdict(list)
     for episode in episodes:
@@ -151,6 +152,7 @@ class Causes:
         4. The nearest change to any of those pods or to any node, up to `NEARBY_S` seconds before the outage.
         5. A node that was out of service when the outage began, and came back during it or soon after.
         """
+        # Rules 1 and 2.
         for losses in (self._own, self._needed):
             missing = [
                 (disruption, loss)
@@ -161,6 +163,7 @@ class Causes:
             latest = outage.start + WATCH_DELAY_S
             if any(not loss.deleted or loss.began.since - cause.lead_s <= latest for cause, loss in missing):
                 return tuple(dict.fromkeys(disruption for disruption, _ in missing))
+        # Rules 3 and 4. Each change is a pair of its distance from the outage in seconds and its disruption.
         pods = [
             (_distance(outage, loss.began.at, loss.replaced, loss.gone), disruption)
             for disruption, loss in (*self._own, *self._needed)
@@ -172,7 +175,7 @@ class Causes:
         for changes, limit_s in ((pods, SETTLE_S), ([*pods, *nodes], NEARBY_S)):
             if near := [change for change in changes if change[0] <= limit_s]:
                 return (min(near, key=lambda change: change[0])[1],)
-        # A cordoned node can restart without ever being reported as not Ready.
+        # Rule 5. A cordoned node can restart without ever being reported as not Ready.
         returned = [
             disruption
             for disruption, episode in self._nodes

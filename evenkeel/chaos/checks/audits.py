@@ -256,11 +256,14 @@ class Audits:
             self._before = self._try_audit()
 
     def after(self, hit: Collection[str] | None = None, changed: Collection[str] = ()) -> Check:
-        """Audit after a fault, repeatedly until there are no new findings or the time to settle is over.
+        """Audit after a fault, and return a check that fails if there are findings that `before` did not have.
+
+        The audit is repeated until there are no new findings or `SETTLE_TIMEOUT_S` is over. The last audit becomes the
+        one with which the next fault is compared.
 
         For a fault on pods, `hit` has their UIDs and their workloads, such as "Deployment shop/web". Findings then
-        count only on those workloads and their callers, with their pods, Services and PodDisruptionBudgets.
-        On the workloads that others have `changed`, only findings about a status count.
+        count only on those workloads and their callers, with their pods, Services and PodDisruptionBudgets. On the
+        workloads that others have `changed`, only findings about a status count.
         """
         started = self._clock()
         before = self._before

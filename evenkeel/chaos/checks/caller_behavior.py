@@ -1,4 +1,8 @@
-"""Classifies, from the samples of its probes, how a caller responded to a fault on an edge and whether it recovered."""
+"""Classifies how a service, the *caller*, responded while a dependency was disrupted, and whether it recovered.
+
+The evidence is the samples of the probes that were sent to the caller. A probe is *functional* if it is a real request
+that the user has defined. A probe of the kind `LONG_TIMEOUT` repeats another with a longer timeout, to detect a hang.
+"""
 
 from __future__ import annotations
 
@@ -68,7 +72,8 @@ def response(all_series: Sequence[ProbeSamples], periods: Periods, *, starved: b
     if not functional:
         sent = ", ".join(sorted({series.target.probe or series.target.request for series in probes}))
         return Response.UNKNOWN, f"{sent} shows only that the caller is reachable: {PROBE_ADVICE}"
-    if periods.released > periods.ended:
+    was_cut_short = periods.released > periods.ended
+    if was_cut_short:
         return Response.UNKNOWN, "the fault ended early"
     for name in dict.fromkeys(series.target.name for series in functional):
         if not any(_is_covered(series, periods) for series in functional if series.target.name == name):
@@ -77,9 +82,11 @@ def response(all_series: Sequence[ProbeSamples], periods: Periods, *, starved: b
 
 
 def recovery(all_series: Sequence[ProbeSamples], rolled_back: float, *, waited: bool) -> tuple[Recovery, str]:
-    """Return whether the caller's probes succeeded again in the end, and the evidence.
+    """Return whether the caller's probes succeeded again after the rollback at `rolled_back`, and the evidence.
 
-    `waited` says that the caller was given all the time that it is allowed.
+    The result is `NO` if a probe still kept failing in its last `STILL_FAILING_S` seconds, although the caller was
+    given all the time that it is allowed (`waited`). It is `YES` if there is a functional probe, and every probe
+    succeeded throughout its last `RECOVERED_FOR_S` seconds. Otherwise it is `UNKNOWN`.
     """
     probes = [series for series in all_series if series.target.kind != LONG_TIMEOUT and series.samples]
     if waited:
@@ -137,12 +144,14 @@ def _failure(all_series: Sequence[ProbeSamples], periods: Periods, *, starved: b
     evidence = f"{len(failed)} of {len(sent)} requests {target.request} failed ({reason})"
     if len(failed) < max(MIN_FAILURES, MIN_FAILED_SHARE * len(sent)):
         return Response.UNKNOWN, f"{evidence}: too few to blame on the fault"
-    timeouts = [sample.outcome is ProbeOutcome.TIMEOUT for _, _, samples in counted for sample in samples]
-    if starved and timeouts.count(False) < MIN_FAILURES:
+    all_failures = [sample for _, _, samples in counted for sample in samples]
+    timeouts = sum(sample.outcome is ProbeOutcome.TIMEOUT for sample in all_failures)
+    other_failures = len(all_failures) - timeouts
+    if starved and other_failures < MIN_FAILURES:
         return Response.UNKNOWN, f"{evidence}, which the starved machine may explain"
     long_probes = [series for series in all_series if series.target.kind == LONG_TIMEOUT]
     hang_excluded = periods.released <= periods.ended and any(_is_covered(series, periods) for series in long_probes)
-    if any(timeouts) and not hang_excluded:
+    if timeouts and not hang_excluded:
         return Response.UNKNOWN, f"{evidence}, and it was not observed for long enough to tell whether it hangs"
     return Response.FAILS, evidence
 

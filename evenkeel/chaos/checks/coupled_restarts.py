@@ -36,9 +36,9 @@ def evaluate(changes: Sequence[Change], targeted: Collection[str], injected: flo
     before: dict[str, int] = {}
     after: dict[str, int] = {}
     for change in changes:
-        pod = change.subject.removeprefix(STATIC_POD_PREFIX)
-        if pod == change.subject:
+        if not change.subject.startswith(STATIC_POD_PREFIX):
             continue
+        pod = change.subject.removeprefix(STATIC_POD_PREFIX)
         if change.at <= injected:
             _record_restarts(before, pod, change.new)
             continue

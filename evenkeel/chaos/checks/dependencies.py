@@ -38,26 +38,35 @@ RECOVERY_TEXTS = {
 
 
 def add_outcomes(history: History, policy: Profile, result: Result) -> None:
-    """Add the outcome and the check of each edge to the result, if the fault was one on edges."""
+    """Add the outcome and the check of each edge to the result, if the fault was one on edges.
+
+    The check fails if the caller hangs or does not recover, and is unknown if either can't be told. A caller that only
+    returns errors while its dependency is away passes. A dependency is *hard* if the caller fails or hangs without it,
+    and *soft* otherwise.
+    """
     edges = history.edges.edges
     if not edges:
         return
     outside = history.probes.outside
     # If the probes from this machine are missing, the rest must not be taken for the whole result.
     recordings = [] if outside is None else [*(pod.recording for pod in history.probes.pods), outside]
+    # A fault that ended early has no observations, but its proof has counted the packets that it hit.
     observations = history.edges.observations or [
         EdgeObservation(hit_packets=history.experiment.proof.after.get(evidence_name(edge), 0)) for edge in edges
     ]
-    hit = [edge for edge, observation in zip(edges, observations, strict=True) if observation.hit_packets]
-    disturbed = [
+    hit_edges = [edge for edge, observation in zip(edges, observations, strict=True) if observation.hit_packets]
+    failing_locust_requests = [
         target for target in outages.disturbed(result) if not matches_any_glob(target.name, policy.traffic.observe_only)
     ]
     for edge, observation in zip(edges, observations, strict=True):
         outcome = _outcome(history, edge, observation, _series(recordings, edge), starved=bool(result.starvation))
-        if disturbed and outcome.response.strength is Strength.SOFT:
-            outcome = _contradicted(outcome, disturbed, is_only_cause=len(hit) == 1 and not result.starvation)
+        if failing_locust_requests and outcome.response.strength is Strength.SOFT:
+            outcome = _contradicted(
+                outcome, failing_locust_requests, is_only_cause=len(hit_edges) == 1 and not result.starvation
+            )
         failed = outcome.response is Response.HANGS or outcome.recovers is Recovery.NO
-        if outcome.response.strength is Strength.HARD and sum(other.caller == edge.caller for other in hit) > 1:
+        caller_lost_several = sum(other.caller == edge.caller for other in hit_edges) > 1
+        if outcome.response.strength is Strength.HARD and caller_lost_several:
             advice = "several of its dependencies were hit at once, so test them one at a time"
             outcome = replace(outcome, response=Response.UNKNOWN, evidence=f"{outcome.evidence}; {advice}")
         unknown = outcome.response is Response.UNKNOWN or outcome.recovers is Recovery.UNKNOWN
@@ -108,15 +117,19 @@ def _series(recordings: Sequence[ProbeRecording], edge: ResolvedEdge) -> list[Pr
 def _outcome(
     history: History, edge: ResolvedEdge, observation: EdgeObservation, series: Sequence[ProbeSamples], *, starved: bool
 ) -> DependencyOutcome:
-    """Return how the caller of one edge responded and recovered, judged by its probes alone."""
-    lasted = history.times.injection_finished < NEVER and not history.cut_short
+    """Return how the caller of one edge responded and recovered, judged by its probes alone.
+
+    Both are unknown if the fault hit no packet of the edge. A response without failures, which would make the
+    dependency *soft*, counts only if the fault ran to its end without a problem and every required probe was sent.
+    """
+    ran_to_end = history.times.injection_finished < NEVER and not history.cut_short
     outcome = DependencyOutcome(
         caller=str(edge.caller),
         dependency=str(edge.dependency),
         impairment=edge.impairment,
         response=Response.UNKNOWN,
         recovers=Recovery.UNKNOWN,
-        evidence=f"{NOT_HIT}; {caller_behavior.PROBE_ADVICE}" if lasted else ENDED_EARLY,
+        evidence=f"{NOT_HIT}; {caller_behavior.PROBE_ADVICE}" if ran_to_end else ENDED_EARLY,
         probes=sorted({probe_series.target.request for probe_series in series}),
         workload_digest=edge.workload_digest,
         restarted=observation.restarted and bool(observation.hit_packets),
@@ -133,7 +146,10 @@ def _outcome(
     response, evidence = caller_behavior.response(series, periods, starved=starved)
     unsent = {probe.name for probe in history.probes.required if probe.application == outcome.caller}
     unsent -= {probe_series.target.name for probe_series in series}
-    doubt = next(iter(history.record.problems), "" if lasted and history.edges.observations else ENDED_EARLY)
+    if history.record.problems:
+        doubt = history.record.problems[0]
+    else:
+        doubt = "" if ran_to_end and history.edges.observations else ENDED_EARLY
     if response.strength is Strength.SOFT and (doubt or unsent):
         response = Response.UNKNOWN
         evidence = f"no request failed, but {doubt or 'not every probe was sent'}"

@@ -17,9 +17,10 @@ RUN_WIDE_CHECKS = (audits.CHECK_NAME, coupled_restarts.CHECK_NAME)
 
 
 def evaluate(result: Result, expect: Expect) -> None:
-    """Expect every target to meet its recovery objective, and every check of the fault to pass.
+    """Report a finding for each probed request whose outage exceeded its limit, and for each check that failed.
 
-    An experiment with the verdict `unknown` adds a single uncertain finding, so that other experiments still count.
+    A failed experiment after which the cluster never became healthy is a finding too. An experiment with the verdict
+    `unknown` adds a single uncertain finding, so that other experiments still count.
 
     Raises:
         NotApplicable: The cluster does not support the fault.

@@ -48,9 +48,11 @@ def worst_result(results: Sequence[Target]) -> Target:
 
 
 def coverage_checks(probes: Probes) -> list[Check]:
-    """Return an informational check with each client's node, clock error and log status.
+    """Return a list with one informational check on the probe pods, or an empty list if there is nothing to say.
 
-    It does not affect the verdict, because a target that was not measured is already `unknown`.
+    The message has each pod's node, log status and clock error. The check passes if nothing was left unprobed, and at
+    least one pod has a complete log and was not hit by the fault. It does not affect the verdict, because a target that
+    was not measured is already `unknown`.
     """
     if not probes.pods and not probes.unprobed_reasons:
         return []

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.measurement import TRAFFIC_KIND
+from evenkeel.base.result.services import ServiceResult
 from evenkeel.chaos.checks import (
     acknowledged_writes,
     dependencies,
@@ -26,7 +27,7 @@ from evenkeel.chaos.checks import (
 from evenkeel.chaos.checks.corroboration import errors
 from evenkeel.chaos.checks.corroboration.corroborate import corroborate
 from evenkeel.chaos.checks.history import History, unapplied
-from evenkeel.chaos.checks.record import Assertions
+from evenkeel.chaos.checks.record import Assertions, ExperimentRecord
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.traffic import objectives, outages
 from evenkeel.chaos.faults.catalogue import all_faults
@@ -41,47 +42,70 @@ from evenkeel.chaos.result import NOT_APPLICABLE, Check, Result, Target, parse_t
 
 
 def judge(history: History, policy: Profile, others: Sequence[Target] = ()) -> Conclusion:
-    """Return the measurements of an experiment, and the record that decides its verdict.
+    """Judge the recorded `history` of one fault by `policy`, and return the conclusion.
 
-    The policy's outage limits apply only to a block with probes of its own. The calls that a pytest test has made are
-    shown, but the test's own assertions judge them. `others` are the results of the clients of `evenkeel prove`, which
-    are also only shown here.
+    The conclusion has two parts. The *result* has the measurements that reports show. Among them is one `Target` for
+    each repeated request, with its failures and outages. The *record* has the facts from which `verdict.decide` later
+    derives the verdict.
+
+    If Evenkeel's own probes ran during the fault, their outages are compared with the policy's limits and go into the
+    record. Otherwise no outage limit applies.
+
+    Two more kinds of targets are shown in the result, but are never compared with a limit here: the calls of a pytest
+    test, which the test's assertions judge, and `others`, which `evenkeel prove` has measured and judges itself.
     """
-    shown = [*others, *_calls_of_test(history)]
-    if history.probes.since == NEVER:
-        result, record = _without_limits(history, policy, shown), history.record
-    else:
+    shown_only = [*others, *_calls_of_test(history)]
+    if _has_probes(history):
         result = _measure(history, policy)
-        record = replace(
-            history.record,
-            problems=(*history.record.problems, *_unsent_probes(history, result)),
-            hit_unprobed=history.hits_application and bool(result.unprobed),
-            unmeasured=_unmeasured(history, result) if history.limits.must_survive else (),
-            starvation=result.starvation,
-            targets=tuple(result.targets),
-            dependencies=tuple(result.dependencies),
-        )
-    result.targets = [*result.targets, *shown]
+        record = _record_with_measurements(history, result)
+    else:
+        result = _without_limits(history, policy, shown_only)
+        record = history.record
+
+    result.targets = [*result.targets, *shown_only]
     result.cpu_wait = starvation.cpu_wait_of_fault(
         history.cluster.cpu_usage, history.times.injected, result.targets, history.clock
     )
-    result.services = [
-        *result.services,
-        *(
-            replace(service, accepted=policy.accepts_untested(service.name, f"{app.namespace}/{app.name}"))
-            for app, service in history.services
-        ),
-    ]
-    calls, failed = sum(target.requests for target in result.targets), sum(target.failed for target in result.targets)
+    result.services = [*result.services, *_services(history, policy)]
+
+    total_calls = sum(target.requests for target in result.targets)
+    failed_calls = sum(target.failed for target in result.targets)
+    test_outcome = history.test  # None unless a pytest test has used the fault
     return Conclusion(result, record).with_facts(
         problems=(*record.problems, *_unrecorded(history, policy)),
         checks=tuple(result.checks),
-        assertions=history.test and Assertions(history.test, calls, failed),
+        assertions=None if test_outcome is None else Assertions(test_outcome, total_calls, failed_calls),
     )
 
 
+def _has_probes(history: History) -> bool:
+    """Return whether Evenkeel's own probes measured the fault. A test can inject a fault without them."""
+    return history.probes.since != NEVER
+
+
+def _record_with_measurements(history: History, result: Result) -> ExperimentRecord:
+    """Return the history's record with the outages in `result`, and with what the probes have failed to measure."""
+    return replace(
+        history.record,
+        problems=(*history.record.problems, *_unsent_probes(history, result)),
+        hit_unprobed=history.hits_application and bool(result.unprobed),
+        unmeasured=_unmeasured(history, result) if history.limits.must_survive else (),
+        starvation=result.starvation,
+        targets=tuple(result.targets),
+        dependencies=tuple(result.dependencies),
+    )
+
+
+def _services(history: History, policy: Profile) -> list[ServiceResult]:
+    """Return for each service whether it was tested, and whether `policy` allows it to stay untested."""
+    return [
+        replace(service, accepted=policy.accepts_untested(service.name, f"{app.namespace}/{app.name}"))
+        for app, service in history.services
+    ]
+
+
 def _without_limits(history: History, policy: Profile, shown: Sequence[Target]) -> Result:
-    """Return the result of a block without probes of its own, to which no outage limit applies."""
+    """Return the result of a fault that Evenkeel's own probes did not measure, to which no outage limit applies."""
     corroboration, checks = corroborate(history.metrics, policy.corroboration.errors, shown)
     if history.objectives:
         checks += objectives.checks(policy.objectives, history.objectives)
@@ -108,16 +132,20 @@ def _calls_of_test(history: History) -> Iterator[Target]:
 
 
 def _measure(history: History, policy: Profile) -> Result:
-    """Return the result of a block with its own probes: the outages, all checks, the phases and the leaders."""
+    """Return the result of a fault that Evenkeel's own probes have measured.
+
+    It has the outages of each probe and of each Locust request, all checks, the phases of the recovery and the changes
+    of leaders. If other work took the machine's CPUs, the missed time limits that this explains become unknown.
+    """
     cluster, injected = history.cluster, history.times.injected
-    requests, locust_checks = _locust(history, policy)
-    targets = [early_eviction.allow_for(history, target) for target in (*_probes(history, policy), *requests)]
-    reached = {target.application for target in targets if target.requests}
+    locust_targets, locust_checks = _locust(history, policy)
+    targets = [early_eviction.allow_for(history, target) for target in (*_probes(history, policy), *locust_targets)]
+    probed_apps = {target.application for target in targets if target.requests}
     corroboration, prometheus_checks = corroborate(history.metrics, policy.corroboration.errors, targets)
     result = replace(
         history.experiment,
         targets=targets,
-        unprobed=[str(app) for app in history.applications if str(app) not in reached],
+        unprobed=[str(app) for app in history.applications if str(app) not in probed_apps],
         checks=[
             *_writes(history),
             *history.record.checks,
@@ -221,13 +249,15 @@ def _unrecorded(history: History, policy: Profile) -> Iterator[str]:
     That can happen when a saved history is judged by another policy than the one of its run.
     """
     yield from unapplied(history.client_keys, policy)
-    if history.probes.since == NEVER and set(policy.objectives) - set(history.policy.objectives):
+    # With probes, an objective that was not recorded already has an unknown check.
+    if not _has_probes(history) and set(policy.objectives) - set(history.policy.objectives):
         yield "the run did not have this policy's objectives; run it again"
     if routes := sorted(set(policy.inside) - set(history.policy.inside)):
         yield f"the run did not probe {', '.join(routes)} from inside; run it again"
     if history.experiment.test and history.test is None:
         yield "the outcome of its test was not saved"
     fault = history.experiment.fault
+    # These checks were evaluated during the run, which waited as long as its own policy allowed.
     for objective in {check.objective for check in by_type(_declared_checks(history), Eventually)}:
         if policy.budget(fault, objective) < (waited_s := history.policy.budget(fault, objective)):
             yield f"budgets.{fault}.{objective} was {waited_s:g} s; run the fault again to test a lower limit"

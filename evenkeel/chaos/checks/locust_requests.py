@@ -22,7 +22,10 @@ CHECK_NAME = "locustfile"
 def evaluate(
     locust: LocustRun, period: outages.Period, limit_s: float | None, observe_only: Sequence[str] = ()
 ) -> tuple[list[Target], Check]:
-    """Return the result for each request name, and the check on Locust. Those in `observe_only` have no limit."""
+    """Return the result for each request name, and the check on Locust. Those in `observe_only` have no limit.
+
+    If Locust may have missed failures, each pass becomes unknown. If Locust was overloaded, each failure does too.
+    """
     recording = locust.recording
     named = recording.by_name(locust.timeout_s)
     evaluated = {name: calls for name, calls in named.items() if not matches_any_glob(name, observe_only)}

@@ -40,7 +40,7 @@ def exceeded(
         NoProbesError: The application is not probed, or no client has reported on a target for so long that its
             outage may be over the limit.
     """
-    current: dict[str, bool] = {}
+    has_recent_result: dict[str, bool] = {}  # by target; one client with a recent result is enough
     kinds = set()
     for recording in recordings:
         for target in recording.targets:
@@ -57,14 +57,16 @@ def exceeded(
                 return description
             latest = samples[-1].scheduled if samples else since
             ongoing_s = sum(window.duration for window in measured.windows if window.end > latest)
-            allowed_s = max(MIN_PROBE_RESULT_WAIT_S + target.timeout_s, limit_s - ongoing_s)
-            current[target.name] = current.get(target.name, False) or now - latest <= allowed_s
+            # A silence is tolerated until, together with the ongoing outage, it could hide an outage over the limit.
+            allowed_silence_s = max(MIN_PROBE_RESULT_WAIT_S + target.timeout_s, limit_s - ongoing_s)
+            is_recent = now - latest <= allowed_silence_s
+            has_recent_result[target.name] = has_recent_result.get(target.name, False) or is_recent
     if needs_app and "app" not in kinds:
         raise NoProbesError(
             "the application is not probed; give --app-url, "
             "or grant the permissions for the in-cluster prober (`evenkeel cluster role --fault api`)"
         )
-    if silent := [name for name, reported in current.items() if not reported]:
+    if silent := [name for name, reported in has_recent_result.items() if not reported]:
         raise NoProbesError(
             f"can't tell whether there is an outage: there are no current probe results for {', '.join(silent)}"
         )

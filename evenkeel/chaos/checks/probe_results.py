@@ -114,9 +114,11 @@ def evaluate_outage(
     stops: bool,
     cut_short: bool,
 ) -> Target:
-    """Return the result for a target, without its latency and timeline.
+    """Compare the outage of one probe with its limit, and return its result without the latency and timeline.
 
-    `stops` says that its outage is intended, and `cut_short` that it was not seen to recover by itself.
+    `stops` says that the fault is meant to stop what the probe calls. `cut_short` says that the outage was not seen to
+    end by itself, which turns a pass against a limit into unknown. A long gap in which the prober was denied access
+    makes any result but a failure unknown.
     """
     limit_s, setting = limit
     verdict = _verdict(measured, limit_s, stops=stops)
@@ -147,11 +149,16 @@ def evaluate_outage(
 
 
 def _cut_short(history: History, target: config.Target, samples: Sequence[Sample], measured: Outage) -> bool:
-    """Return whether an outage was ended by the rollback or by the end of the measurement, not by a recovery."""
+    """Return whether an outage was ended by the rollback or by the end of the measurement, not by a recovery.
+
+    That is so if the probes were still failing at the end, or if an outage was going on when the rollback began. If the
+    cluster was seen to recover before the rollback, only an outage that clearly spans that moment counts.
+    """
     times = history.times
     if not measured.windows:
         return False
-    if times.healthy == NEVER and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_OUTAGE_TOLERANCE_S:
+    never_became_healthy = times.healthy == NEVER
+    if never_became_healthy and samples[-1].scheduled <= measured.windows[-1].end + ONGOING_OUTAGE_TOLERANCE_S:
         return True
     latest = conclusive(samples)[-SUCCESS_THRESHOLD:]
     if not any(sample.ok for sample in latest):

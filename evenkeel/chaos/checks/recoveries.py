@@ -46,7 +46,12 @@ def checks(history: History, policy: Profile) -> list[Check]:
 
 
 def _check(history: History, policy: Profile, step: RecoveryStep) -> Check:
-    """Check one recovery step against the policy's limit, allowing for an early eviction and for the rollback."""
+    """Check one recovery step, such as a leader's takeover, against the policy's time limit.
+
+    To save time, Evenkeel may delete the pods of a failed node before their tolerations end. The seconds that this has
+    skipped are added to the step's duration. A step that the cluster must take by itself is unknown if it came only
+    after the rollback.
+    """
     fault, cluster, times = history.experiment.fault, history.cluster, history.times
     since = times.injected if step.since is None else step.since
     if step.at is not None and (skipped_s := times.skipped_between(since, step.at)):
@@ -55,6 +60,7 @@ def _check(history: History, policy: Profile, step: RecoveryStep) -> Check:
     check = evaluate(
         step, policy.budget(fault, step.name), cluster.polls_of(step.poller), times.injected, cluster.until
     )
+    # If the policy has no limit for this step, the message names the default setting that was applied.
     if check.verdict == FAIL and step.timed and (setting := policy.budget_by_default(fault, step.name)):
         return replace(check, message=f"{check.message} ({setting})")
     if check.verdict == PASS and history.has_rollback and follows_rollback(step, times.rollback_started):

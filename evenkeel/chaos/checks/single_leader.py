@@ -39,7 +39,7 @@ MAX_POLL_INTERVAL_S = 0.5  # the longest time between two polls of a healthy API
 def evaluate(
     elections: Sequence[Election], history: PollHistory, *, injected: float, until: float, asked_to_end: bool = False
 ) -> Check:
-    """Check the leader elections of all components.
+    """Check that no component had two leaders at once, by comparing the consecutive states of each Lease.
 
     `history` has the polls of the Leases, which must cover the monotonic times from `injected` to `until`.
     `asked_to_end` means that the fault terminates leaders gracefully, so that they may release their Leases.
@@ -52,24 +52,24 @@ def evaluate(
     ):
         states = list(group)
         for index, (old, new) in enumerate(pairwise(states)):
-            counted = missed_transitions(old, new)
+            unseen = missed_transitions(old, new)
             tolerated = 1 if old.holder == new.holder else 0  # the holder may have released and reacquired the Lease
-            if counted > tolerated:
+            if unseen > tolerated:
                 apart = f"between two reads {new.at - old.at:.1f} s apart"
-                uncertainties.append(f"{name}: {counted} more change(s) of leader than were seen {apart}")
+                uncertainties.append(f"{name}: {unseen} more change(s) of leader than were seen {apart}")
             if old.holder == new.holder:
                 if new.transitions < old.transitions:
                     violations.append(f"{name}: leaseTransitions went back from {old.transitions} to {new.transitions}")
                 continue
             takeovers += bool(new.holder)
             if not old.holder or not new.holder:
-                continue
+                continue  # the Lease was released, so nobody had to wait for it to expire
             if new.transitions <= old.transitions:
                 violations.append(
                     f"{name}: {new.holder} took over from {old.holder}, but leaseTransitions did not grow"
                 )
             if asked_to_end and all(election.holder != old.holder for election in states[index + 1 :]):
-                continue
+                continue  # the old leader never came back, so this counts as a release
             try:
                 renewed = datetime.fromisoformat(old.renewed)
                 acquired = datetime.fromisoformat(new.acquired)

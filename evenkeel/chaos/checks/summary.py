@@ -30,15 +30,20 @@ class Conclusion(msgspec.Struct, frozen=True):
         return replace(self, record=replace(self.record, **facts))
 
     def result(self) -> Result:
-        """Return the experiment's result, with the verdict on its record."""
+        """Return the experiment's result, with the verdict on its record.
+
+        The result gets further checks for a stop condition, the notes, the audits, changes by others, and the
+        weaknesses that `evenkeel prove` has found. If `prove` has discarded the fault (`set_aside`), or a change by
+        somebody else has left the verdict unknown, no measurement counts against the application.
+        """
         record = self.record
         decision = verdict.decide(record)
-        blocks = record, *record.inner
-        stop = next((verdict.stop_check(block.stop) for block in blocks if block.stop), None)
+        records = record, *record.inner  # `inner` has the faults that were nested in this one
+        stop = next((verdict.stop_check(each.stop) for each in records if each.stop), None)
         replacements = [check.message for check in record.checks if check.name == node_replacement.CHECK_NAME]
         result = replace(
             self.measured,
-            interference="; ".join(dict.fromkeys(filter(None, map(verdict.interference, blocks)))),
+            interference="; ".join(dict.fromkeys(filter(None, map(verdict.interference, records)))),
             verdict=decision.verdict,
             reason="; ".join([with_probes(decision.reason, self.measured), *replacements]),
             stop_reason="" if stop is None else stop.message,
@@ -50,7 +55,8 @@ class Conclusion(msgspec.Struct, frozen=True):
             )
         if record.set_aside is not None and record.set_aside.is_overload:
             result.starvation = record.set_aside.reason
-            result.targets = [replace(target, kind="overloaded") for target in result.targets]  # so it fills no cell
+            # The failure matrix takes no measurement from a target of this kind.
+            result.targets = [replace(target, kind="overloaded") for target in result.targets]
         if record.set_aside is not None or (result.interference and decision.verdict == UNKNOWN):
             result = _without_blame(result, decision.reason)
         return replace(result, checks=[*result.checks, *record.weaknesses])

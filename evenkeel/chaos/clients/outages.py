@@ -334,6 +334,9 @@ def compute_outage(
 ) -> Outage:
     """Compute the outage from the calls of one client, in the order in which they were due.
 
+    A failed call or a hole opens an unhealthy period, and `success_threshold` successes in a row close it. Each period
+    with a failure becomes an outage window.
+
     `interval` is the seconds between calls. Without one there are no holes, and any time without a success may hide an
     outage. The target was healthy at `since` and should have been called until `until`; they default to one interval
     before the first call and after the last. `prober_stalls` and `reference` are as in `inconclusive_reason`.
@@ -345,16 +348,16 @@ def compute_outage(
     periods: list[_UnhealthyPeriod] = []
     current: _UnhealthyPeriod | None = None
     gap_reasons: list[str] = []  # one for each probe since the last conclusive one
-    last_healthy = previous = since
+    last_healthy = last_conclusive = since
     max_gap_s = longest_gap(interval) if interval else inf
     for index, call in enumerate(calls):
         if reason := inconclusive_reason(call, prober_stalls, reference):
             gap_reasons.append(reason)
             continue
-        if call.due - previous > max_gap_s:
+        if call.due - last_conclusive > max_gap_s:
             current = current or _UnhealthyPeriod(last_healthy)
-            current.add_hole(_hole(previous, call.due, interval, gap_reasons))
-        previous, gap_reasons = call.due, []
+            current.add_hole(_hole(last_conclusive, call.due, interval, gap_reasons))
+        last_conclusive, gap_reasons = call.due, []
         if not call.ok:
             current = current or _UnhealthyPeriod(last_healthy)
             current.add_failure(call, call.due / interval if interval else index, success_threshold)
@@ -365,11 +368,11 @@ def compute_outage(
                 current = None
         if current is None:
             last_healthy = call.start
-    end = previous + interval
-    if until - previous > max_gap_s:
+    end = last_conclusive + interval
+    if until - last_conclusive > max_gap_s:
         current = current or _UnhealthyPeriod(last_healthy)
         end = until
-        current.add_hole(_hole(previous, until, interval, gap_reasons))
+        current.add_hole(_hole(last_conclusive, until, interval, gap_reasons))
     if current is not None:
         periods.append(current.close(end, end))
     windows = [period.window() for period in periods if period.positions]

@@ -90,14 +90,16 @@ def fault_permissions(declared: Iterable[Permission], applications: Sequence[App
     """Adapt the permissions that a fault has `declared` to the namespace and the kinds of these applications.
 
     Faults declare their permissions for a Deployment. For a StatefulSet, a DaemonSet or a custom resource, they need
-    the corresponding permissions on that kind.
+    the corresponding permissions on that kind. The namespace is that of the first application, which faults target.
     """
     if not applications:
         return list(declared)
     first = applications[0]
     namespace = first.namespace
     needed = [permission.within(namespace) for permission in declared]
-    if first.kind in CONTROLLER_REVISION_KINDS and Permission("delete", "replicasets", "apps", namespace) in needed:
+    # A Deployment keeps its revisions in ReplicaSets, and a StatefulSet or DaemonSet in ControllerRevisions.
+    deletes_revisions = Permission("delete", "replicasets", "apps", namespace) in needed
+    if first.kind in CONTROLLER_REVISION_KINDS and deletes_revisions:
         equivalents = {"deployments": _api_kind(first.kind).plural, "replicasets": "controllerrevisions"}
         needed = [
             replace(permission, resource=equivalents.get(permission.resource, permission.resource))

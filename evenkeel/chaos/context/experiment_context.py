@@ -167,6 +167,7 @@ class ExperimentContext(msgspec.Struct):
         state = self.unaffected_state()
         if not self.only_pods:
             return state
+        # A fault on the calls to a dependency (`edges`) replaces no pod. A DaemonSet's pod never moves to another node.
         targets = [] if self.edges else [app for app in self.applications if app not in self.bystanders]
         pods = [pod for app in targets if app.kind != application.DAEMON_SET for pod in self.about(app).app_pods()]
         has_spare = any(node.ready and node.schedulable for node in state.nodes)

@@ -89,7 +89,7 @@ class ObservingClients(BlockClients):
         """Start watching the cluster and sending probes, and return when every probe succeeds.
 
         Raises:
-            NotMeasuredError: A probe fails already.
+            NoBaselineError: A probe fails already.
             ObjectiveError: An objective of the policy can't be evaluated.
             ProbeError: The probe pods can't be started.
             ClusterError: The nodes or pods can't be read.
@@ -103,6 +103,7 @@ class ObservingClients(BlockClients):
             self.measurement.objectives.check()
         self._clients.callback(self._follower.stop)
         self._follower.start()
+        # Each subject is one repeated request. Probe pods send those inside the cluster, and this machine the others.
         if inside := [subject.target for subject in subjects if subject.inside]:
             self._pods = Supervisor(cluster, inside, directory / POD_SAMPLES_FILE, self._nodes, self.plan.applications)
             self._clients.callback(self._pods.remove)
@@ -112,8 +113,8 @@ class ObservingClients(BlockClients):
             self._prober = self._clients.enter_context(Prober(config))
         length_s = SUCCESS_THRESHOLD * max(subject.target.interval_s for subject in subjects)
         slowest_s = length_s + max(subject.target.timeout_s for subject in subjects)
-        pods = list if self._pods is None else self._pods.clients
-        baseline = Baseline(self._clock, self._prober, pods, max_age_s=MAX_LAG_S + slowest_s)
+        get_probe_pods = list if self._pods is None else self._pods.clients  # `list()` returns no pods
+        baseline = Baseline(self._clock, self._prober, get_probe_pods, max_age_s=MAX_LAG_S + slowest_s)
         baseline.wait(length_s, BASELINE_TIMEOUT_S + slowest_s)
         self._since = self._clock.now()
         self._suspended_s = sample.suspended_s()
@@ -142,7 +143,8 @@ class ObservingClients(BlockClients):
     def finish(self, checks: Sequence[Check] = ()) -> Observation:
         """Stop the clients, and return the observation's history.
 
-        The history has the caller's `checks`, and further checks that say what was not observed.
+        The history has the outages of each observed request (a *subject*), and the disruptions that were seen in the
+        cluster, such as drains. It also has the caller's `checks`, and further checks that say what was not observed.
         """
         period = Interval(self._since, self._clock.now())
         was_current = self._follower.is_current
@@ -158,6 +160,7 @@ class ObservingClients(BlockClients):
             OutageSeries(subject.target, period.start, self._periods_of(subject.row.name)) for subject in subjects
         ]
         from_pods = [outages for outages, subject in zip(series, self.plan.subjects, strict=True) if subject.inside]
+        # `_read` fills the series with their samples, and yields the reasons why some samples may be missing.
         breaks = [
             *_read(self._prober, [outages for outages in series if outages not in from_pods], "the prober"),
             *_read(self._pods, from_pods, "the supervision of the probe pods"),
@@ -208,7 +211,8 @@ class ObservingClients(BlockClients):
         """Yield an unknown check for each thing that was not observed.
 
         A gap affects the verdict if it may hide an outage. A gap that may hide only the cause of an outage is
-        informational.
+        informational. `breaks` describe interruptions of the probes, and `gaps` are the periods in which the cluster
+        could not be read. `was_current` says whether it could be read at the end.
         """
         history = self._follower.history
         hidden_outages = list(breaks)

@@ -64,7 +64,8 @@ def _stall(record: ExperimentRecord) -> str:
 
     This applies only if the cluster's nodes share a machine, where the cluster itself can take the CPU from the prober.
     """
-    if all(check.name != SHARED_MACHINE_CHECK for check in record.checks):
+    nodes_share_machine = any(check.name == SHARED_MACHINE_CHECK for check in record.checks)
+    if not nodes_share_machine:
         return ""
     unknown = (target for target in record.targets if target.verdict == UNKNOWN and target.budget_s is not None)
     if any(gap.why in _STALLS for target in unknown for gap in target.probe_gaps):
@@ -126,7 +127,7 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
     built_in = catalogue.is_built_in(fault)  # the actions of a user's own file may not be repeatable
     record = conclusion.record
     has_ended_well = experiment_run.recovered and not record.problems
-    if record.interference:
+    if record.interference:  # somebody else's change may explain the problems, so only the final state matters
         has_ended_well = (record.healthy or not record.injected) and not record.interrupted
     repeatable = built_in and has_ended_well and record.stop is None and not experiment_run.interrupted
     hit = {str(app) for app in experiment_run.context.applications}

@@ -154,7 +154,11 @@ def plan(name: str, settings: Settings, target: str = "") -> DryRun:
 
 
 def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: bool = True) -> DryRun:
-    """Return what the experiment `chosen` would do with `fault`, and why it would be refused.
+    """Return what the experiment `chosen` would do with `fault`, and why it would be refused. Nothing is changed.
+
+    This runs the checks that precede a real injection. Even if they refuse the fault, it goes on to choose the victim
+    and to describe the affected services and the rollback, unless the fault does not apply to this cluster or would
+    leave the namespace that the run is confined to.
 
     With `probes`, the preflight checks of Evenkeel's own probes run too. Raises `ClusterError`, `ProfileError` or
     `InternalError`.
@@ -166,7 +170,7 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
     action = ""
     undo = ""
     warning = ""
-    refusal: preparation.NotStartedError | None = None
+    preflight_error: preparation.NotStartedError | None = None
     try:
         with reporting_crashes():
             preparation.check(experiment_run)
@@ -174,7 +178,7 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
                 preflight.check(experiment_run, Measurement())
             preparation.require_health(experiment_run)
     except preparation.NotStartedError as error:
-        refusal = error
+        preflight_error = error
         refusals.append(str(error))
     if not experiment_run.not_applicable and not preparation.beyond_namespace(experiment_run.context, fault):
         try:
@@ -205,8 +209,8 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
         blast_radius=radius.describe(),
         overlaps=radius.overlaps,
         not_applicable=experiment_run.not_applicable,
-        lacks_rights=isinstance(refusal, preparation.MissingRightsError),
-        is_unhealthy=isinstance(refusal, preparation.UnhealthyError),
+        lacks_rights=isinstance(preflight_error, preparation.MissingRightsError),
+        is_unhealthy=isinstance(preflight_error, preparation.UnhealthyError),
     )
 
 

@@ -127,7 +127,10 @@ class ClusterHistory:
             self.update_node(node, seen)
 
     def update_node(self, node: Node, seen: Seen) -> None:
-        """Record a node's state. A node that joins the cluster is not Ready at first, which is no failure."""
+        """Record a node's state, and open or end its episode: the period in which it is cordoned or not Ready.
+
+        A node that joins the cluster is not Ready at first, which is no failure.
+        """
         cordoned = node.spec.unschedulable or any(taint.key in DRAIN_TAINTS for taint in node.spec.taints or ())
         before = self.nodes.get(node.name)
         if before == (cordoned, node.ready) or (before is None and not node.ready):
@@ -178,7 +181,11 @@ class ClusterHistory:
         )
 
     def update_pod(self, pod: Pod, seen: Seen, *, initial: bool = False) -> None:
-        """Record a pod's state. `initial` is for the state from before the observation."""
+        """Record a pod's state. `initial` is for the state from before the observation.
+
+        A pod that has finished, or that no observed Service or workload selects, counts as gone. A pod that is already
+        terminating when it is first seen is ignored.
+        """
         uid = pod.metadata.uid
         before = self._pods.get(uid)
         if not (services := self.services_of(pod)):
@@ -186,6 +193,8 @@ class ClusterHistory:
             return
         revision = revision_of(pod.labels)
         disruption = pod.status.condition("DisruptionTarget")
+        # Every pod is expected to become Ready, except one that has been unready since before the observation.
+        was_expected = not initial if before is None else before.expected
         state = _PodState(
             services=services,
             name="/".join(pod.key),
@@ -195,7 +204,7 @@ class ClusterHistory:
             ready=pod.ready,
             terminating=bool(pod.metadata.deletion_timestamp) or pod.finished,
             evicted=pod.status.reason == "Evicted" or (disruption is not None and disruption.status == "True"),
-            expected=pod.ready or (not initial if before is None else before.expected),
+            expected=pod.ready or was_expected,
         )
         if before is not None or not state.terminating:
             self._change(uid, before, state, seen)
@@ -233,9 +242,11 @@ class ClusterHistory:
                 self._add_loss(service, uid, pod, seen)
             losses = [loss for loss in self._recent if loss.service == service]
             for loss in losses:
-                if loss.uid == uid and loss.replaced == inf:
+                is_open = loss.replaced == inf
+                ended_without_replacement = loss.replaced == loss.gone
+                if loss.uid == uid and is_open:
                     loss.deleted, loss.evicted = pod.terminating, pod.evicted
-                elif before is None and loss.owner == pod.owner and loss.replaced in (inf, loss.gone):
+                elif before is None and loss.owner == pod.owner and (is_open or ended_without_replacement):
                     # The workload has created a pod after all, so the loss lasts until a replacement is Ready.
                     loss.replaced = inf
                     loss.superseded |= loss.revision != pod.revision

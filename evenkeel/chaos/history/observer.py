@@ -164,7 +164,12 @@ class Observer:
             self._stop.wait(max(0.0, poller.every_s - (time.monotonic() - started)))
 
     def _default_pollers(self, selector: LabelSelector | None, light: bool) -> list[Poller]:
-        """Return the pollers that every experiment uses."""
+        """Return the pollers that every experiment uses.
+
+        They read the cluster's Leases, nodes and control-plane pods, unless the run is confined to one namespace. If
+        there is an application, they also read the endpoints in its namespace, and its pods by `selector`. With
+        `light`, the Leases and the control-plane pods are read less often.
+        """
         context = self._context
         rest = self._context.rest
         nodes = CachedList(rest, "/api/v1/nodes", Node)

@@ -77,8 +77,9 @@ def between(old: Manifest, new: Manifest, watched: Collection[Field], *, was_wri
     """
     managed = field_managers.entries(new)
     earlier = {_write(entry) for entry in field_managers.entries(old)}
-    written = [entry for entry in managed if _write(entry) not in earlier]
+    written = [entry for entry in managed if _write(entry) not in earlier]  # the writes between the two readings
     own = {field_managers.EVENKEEL, *([field_managers.PYTHON_CLIENT] if was_writing else [])}
+    # A list counts as one field, so each changed path is cut off at its first step into a list.
     differing = [
         tuple(map(str, takewhile(lambda step: isinstance(step, str), path)))
         for field in watched
@@ -89,9 +90,10 @@ def between(old: Manifest, new: Manifest, watched: Collection[Field], *, was_wri
     changes = []
     for field in dict.fromkeys([*differing, *reverted]):
         values = value_at(old, field), value_at(new, field)
-        # The times have whole seconds, so a second write may not show in them.
         owners = field_managers.owners(managed, field)
         managers = field_managers.owners(written, field) & owners
+        # The times in `managedFields` have whole seconds, so a second write may not show in them. The field's owners
+        # then count as its authors, unless the field is a list or was removed.
         if not managers and not isinstance(values[1], list | None):
             managers = owners
         is_scaled_to_zero = field == REPLICAS and values[1] == 0 and bool(managed)  # /scale records no manager then

@@ -44,6 +44,11 @@ class PodLives(ClusterHistory):
         self._restarts: dict[str, int] = {}
 
     def update_pod(self, pod: Pod, seen: Seen, *, initial: bool = False) -> None:
+        """Record a pod's state in its life and in the history. `initial` is for the state from before the observation.
+
+        A life begins when an unfinished pod of an observed Service or workload is first seen. Whatever happened before
+        the observation gets the time negative infinity.
+        """
         uid = pod.metadata.uid
         if uid not in self.lives and (services := self.services_of(pod)) and not pod.finished:
             is_probed = any(container.readiness_probe for container in pod.spec.containers or ())

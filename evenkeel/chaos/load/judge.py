@@ -24,7 +24,12 @@ from evenkeel.model.impact.outage_limit import OutageLimit, ServiceClass, allowe
 
 
 def judge(history: LoadHistory, policy: Profile) -> Load:
-    """Return the result of a load test. It has figures only if the scenario ran to its end."""
+    """Return the result of a load test. It has figures only if the scenario ran to its end.
+
+    A figure is one measured value with its limit and its verdict. `policy` is the run's own policy, or another one when
+    a saved history is judged again. If the history can't show whether that other policy is met, this is recorded as a
+    problem.
+    """
     scenario = catalogue.all_scenarios()[history.experiment.name]
     control, recording, record = scenario.controls[0], history.recording, history.record
     origin = recording.time_origin
@@ -38,7 +43,8 @@ def judge(history: LoadHistory, policy: Profile) -> Load:
         if contention := starvation.contention(history.cpu_usage):
             figures = [_unless_starved(figure, contention) for figure in figures]
         record = record_of(figures, recording.inconclusive_reason or _overload(recording, figures))
-    if policy is not history.policy and any(figure.verdict is Verdict.WAIVED for figure in figures):
+    is_other_policy = policy is not history.policy
+    if is_other_policy and any(figure.verdict is Verdict.WAIVED for figure in figures):
         waived = "the run's own policy accepted failed requests; run the load test again with this one"
         record = replace(record, problems=(*record.problems, waived))
     decision = verdict.decide(replace(record, problems=(*record.problems, *unapplied(history.client_keys, policy))))

@@ -96,7 +96,8 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
     def traffic_gap(self, ended: float = END_OF_TIME) -> str:
         """Return why the traffic record is incomplete, or an empty string if it is complete.
 
-        `ended` is the expected end for recordings that have no `traffic_ends_at`.
+        The record is incomplete if Locust has failed, or if more than `MAX_UNRECORDED_TRAFFIC_S` of the seconds in
+        which traffic was due have no entry. `ended` is the expected end for recordings that have no `traffic_ends_at`.
         """
         if self.traffic is None or not self.seconds:
             return ""

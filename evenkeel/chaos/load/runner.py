@@ -80,7 +80,12 @@ def run(name_or_control: str, settings: Settings, variant: str = "", rates: Rate
 
 
 def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rates | None) -> tuple[Result, bool]:
-    """Run a load test once. Return its result, and whether starvation prevented a verdict."""
+    """Run a load test once. Return its result, and whether a lack of CPU on the machine prevented a verdict.
+
+    Invalid arguments raise `UsageError` before anything is changed. The scenario then runs within a block that injects
+    no fault, so that it has the safety checks and the rollback of an experiment. An expected error in the scenario is
+    not raised: it is recorded in the history, which is saved and judged.
+    """
     scenario = catalogue.find_scenario(name_or_control)
     variant = variant or next(iter(scenario.variants))
     if variant not in scenario.variants:
@@ -140,8 +145,9 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     _save(history, settings)
     result = judge(history, history.policy)
     contention = starvation.contention(history.cpu_usage)
-    # A test without figures did not run to its end, and its changes may still be in place.
-    return result, contention is not None and contention.starved and result.verdict == UNKNOWN and bool(result.metrics)
+    was_starved = contention is not None and contention.starved
+    # A test without figures did not run to its end. It must not be repeated, because its changes may still be in place.
+    return result, was_starved and result.verdict == UNKNOWN and bool(result.metrics)
 
 
 def _record(run: ExperimentRun, scenario: LoadScenario, context: LoadContext, history: LoadHistory) -> None:

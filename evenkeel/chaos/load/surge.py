@@ -100,7 +100,12 @@ class Surge:
     def _reach_target(self) -> tuple[RunningTraffic, float]:
         """Try each kind of traffic until one raises the CPU usage above the autoscaler's target.
 
-        Return the running Locust and the monotonic time at which the peak began.
+        Return the running Locust and the monotonic time at which the peak began. Requests that fail before the peak are
+        counted in `FAILED_BELOW_TARGET`.
+
+        Raises:
+            NotApplicableError: There is no traffic to send, or the user's locustfile does not seem to reach the pods.
+            LoadTestError: No traffic has reached the target.
         """
         context = self._context
         candidates = list(own_service.candidates(context, self._deployment))
@@ -114,8 +119,8 @@ class Surge:
             if traffic is candidates[0]:
                 context.on_baseline()
             peak_start = self._add_users(locust)
-            below = (second for second in locust.seconds() if working_since <= second.t < (peak_start or math.inf) - 1)
-            failed = sum(second.failed for second in below)
+            below_target_until = (peak_start or math.inf) - 1
+            failed = sum(second.failed for second in locust.seconds() if working_since <= second.t < below_target_until)
             context.values[FAILED_BELOW_TARGET] = context.values.get(FAILED_BELOW_TARGET, 0) + failed
             if peak_start is not None:
                 context.mark("load", f"{locust.level} instead of 1", at=peak_start)

@@ -29,7 +29,13 @@ class CellOutcome:
 
     @property
     def doubt(self) -> str:
-        """Why the cell may exceed its limit although this experiment did not; empty if nothing suggests that."""
+        """Why the cell may exceed its limit although this experiment did not; empty if nothing suggests that.
+
+        There is a doubt if the cell was not measured, if the fault hit a node or zone other than the cell's worst case,
+        or if the estimate fails and the measurement is inconclusive. If the estimate is due to a dependency,
+        `cell.chain` leads from this service to that dependency, and a test of the dependency itself can remove the
+        doubt.
+        """
         measurement, cell = self.measurement, self.cell
         if measurement is None:
             return "it was not hit, or not measured throughout the fault"
@@ -38,10 +44,10 @@ class CellOutcome:
                 return f"{measurement.target} is not its worst case"
             if cell.fails and not self.has_tested_cause:
                 return f"its worst case is the loss of {cell.chain[-1]}; test that service too"
-            cell = measurement.estimate
-        has_own_fault = bool(cell.chain) and cell.scenario.traits.hits_one_workload  # the dependency gets a fault
-        is_open = measurement.agreement is Agreement.INCONCLUSIVE and not measurement.over_limit
-        return measurement.reason if is_open and cell.fails and not has_own_fault else ""
+            cell = measurement.estimate  # go on with the estimate for the node or zone that was hit
+        dependency_gets_own_fault = bool(cell.chain) and cell.scenario.traits.hits_one_workload
+        is_undecided = measurement.agreement is Agreement.INCONCLUSIVE and not measurement.over_limit
+        return measurement.reason if is_undecided and cell.fails and not dependency_gets_own_fault else ""
 
     @property
     def comparison(self) -> str:

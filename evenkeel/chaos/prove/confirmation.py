@@ -75,6 +75,10 @@ class Weaknesses:
     def add(self, application: Application, sighting: Sighting, *, latest: int, may_repeat: bool) -> None:
         """Record a sighting: merge it into a known weakness, confirm it, or ask for its fault to be repeated alone.
 
+        A sighting is a weakness as one fault has shown it. It is confirmed at once if no restart has cured its damage,
+        if it needs no repetition and no other target of the same fault (its `rivals`) may be to blame, if the user has
+        accepted it, or if an earlier fault did the same lasting damage.
+
         `latest` is the index of the latest fault. If the sighting needs a repetition and `may_repeat` is false, the
         sighting stays unconfirmed.
         """
@@ -105,11 +109,13 @@ class Weaknesses:
     ) -> list[Verdict]:
         """Compare the suspected weaknesses of a subject with the sightings (`seen`) of its repeated fault.
 
-        A suspicion that is seen again is confirmed. The others are dropped. `omission` says why the repetition has not
-        tested the subject, if that is so.
+        A subject is one test of the plan, and a sighting is a weakness as one fault has shown it. A suspicion that is
+        seen again is confirmed. The others are dropped. `omission` says why the repetition has not tested the subject,
+        if that is so.
 
-        Return a verdict for each dropped suspicion, unless another target of the shared fault may have caused it. The
-        verdict is PASS if the weakness is already confirmed by another fault, and otherwise UNKNOWN.
+        Return a verdict for each dropped suspicion, unless the first fault hit several targets and another of them (a
+        rival) may have caused it. The verdict is PASS if the weakness is already confirmed by another fault, and
+        otherwise UNKNOWN.
         """
         verdicts = []
         for earlier in self.suspected.pop(subject, []):
@@ -208,7 +214,8 @@ def _with_experiments(sighting: Sighting, indexes: Sequence[int]) -> Sighting:
 def _is_same(first: Weakness, second: Weakness) -> bool:
     """Return whether `second` is another sighting of the weakness `first`.
 
-    Their kinds may differ: one fault may show a cause, such as `ready-too-early`, and another only its symptom.
+    They are the same if they break the same invariant in the same service, after the loss of the same dependency. Their
+    kinds may differ: one fault may show a cause, such as `ready-too-early`, and another only its symptom.
     """
     kinds = {first.kind, second.kind}
     if kinds == {WeaknessKind.LIMIT_EXCEEDED} and bool(first.accepted_by) != bool(second.accepted_by):

@@ -47,19 +47,21 @@ def omission(
 ) -> Untested | None:
     """Return why the fault has not tested the subject, or None if it has.
 
-    A fault without a weakness proves nothing if it hit no call, if the clients missed a part of it, or if only health
-    checks were watching. `doubts` has the `CellOutcome.doubt` of each of the subject's cells. If there are several
-    reasons, the first is returned.
+    The subject is one test of the plan, and `trial` is all that was recorded around its fault. A fault without a
+    weakness proves nothing if it hit no call, if the clients missed a part of it, or if only health checks were
+    watching. `doubts` says for each of the subject's cells in the failure matrix why it may still exceed its limit, and
+    is empty for a cell without a doubt. If there are several reasons, the first is returned.
     """
     callers = application.callers_of(subject.service)
     relevant = _reaching(application, trial, subject)
-    is_defined = any(requests.is_users or requests.is_defined for requests in relevant)
+    has_users_requests = any(requests.is_users or requests.is_defined for requests in relevant)
     if trial.fault.target_of(subject) in trial.unused:  # the fault's filter has hit no packet
         if subject.stage is Stage.DNS:
             return Untested(subject, Omission.UNSUPPORTED, NO_LOOKUP)
         if application.call(subject).to_pods:
             return Untested(subject, Omission.UNSUPPORTED, "no call to its pods went to a port of its Service")
-        is_missed = is_defined and subject.stage is Stage.SILENT  # a caller that only receives has nothing to delay
+        # Only a silence must hit a packet, because a caller that only receives has nothing to delay.
+        is_missed = has_users_requests and subject.stage is Stage.SILENT
         return Untested(subject, Omission.NOT_MEASURED if is_missed else Omission.UNSUPPORTED, UNUSED)
 
     # Collect the reasons why the measurement is incomplete.
@@ -67,7 +69,7 @@ def omission(
     reasons += [
         f"requests to {service or 'the application'} failed before the fault"
         for service in sorted(trial.unsteady)
-        if service in ("", *callers)
+        if service in ("", *callers)  # "" stands for a journey or a locustfile, which may reach any service
     ]
     if subject.stage is Stage.AWAY_AT_START and _stayed_reachable(application, trial, subject):
         reasons.append("the dependency still responded when the new pod started")
@@ -195,18 +197,20 @@ def _is_idle(application: Application, trial: Trial, subject: Subject) -> bool:
 
 
 def caveats(application: Application, trial: Trial, subject: Subject) -> Iterator[Caveat]:
-    """Yield the limits of a tested subject's result, which the summary points out."""
+    """Yield what the fault has left open about a subject that it has tested. The summary points these out.
+
+    A subject is one test of the plan. For example, the service may have ports that got no request. No caveat changes a
+    verdict.
+    """
     if subject.stage is Stage.SLOW and needs.needing(Scene.of_call(trial, application, subject)):
         yield Caveat.FAILED_WHILE_SLOW
     service = application.services[subject.service]
     probed = {requests.target.service for requests in trial.requests if requests.target is not None}
-    if len(service.aliases) > 1 and service.aliases - service.headless - probed:
+    unprobed_services = service.aliases - service.headless - probed  # the aliases are all Services with these pods
+    if len(service.aliases) > 1 and unprobed_services:
         yield Caveat.OTHER_SERVICES
-    if (
-        0
-        < len({urlsplit(requests.target.url).port for requests in trial.of([subject.service]) if requests.target})
-        < service.ports
-    ):
+    probed_ports = {urlsplit(requests.target.url).port for requests in trial.of([subject.service]) if requests.target}
+    if 0 < len(probed_ports) < service.ports:
         yield Caveat.OTHER_PORTS
     if subject.stage is Stage.SILENT and max(service.probes_s, default=0.0) > durations.hold_s(service, Stage.SILENT):
         yield Caveat.PROBE_NOT_AWAITED

@@ -132,7 +132,11 @@ def _outages_s(application: Application, fault: PlannedFault) -> list[float | No
 
 
 def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> tuple[float, float]:
-    """Return the estimated seconds for which the fault stays in place, and the seconds that its rollback takes."""
+    """Return the estimated seconds for which the fault stays in place, and the seconds that its rollback takes.
+
+    A network filter (`is_held`) stays for a set time. Most other faults stay until the services that they hit have
+    recovered, which takes the longer of the estimated outage and the time to replace the pods.
+    """
     callers = [application.services[subject.service] for subject in fault.subjects]
     if fault.procedure.is_held:
         steps = fault.procedure.steps
@@ -155,6 +159,7 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
         return rollout_s, rollout_s  # the rollback is a rollout too
     if fault.kind is Scenario.DRAIN:
         return max([MIN_OBSERVATION_S, outage_s, *(service.stop_s + service.start_s for service in hit)]), 0.0
+    # What remains are the failures of nodes. An outage of None does not end by itself, so it is observed to the limit.
     longest_s = MAX_CONTROL_PLANE_OBSERVATION_S if fault.kind is Scenario.CONTROL_PLANE else MAX_NODE_OBSERVATION_S
     replaced_s = application.detection_s + max((service.eviction_s for service in hit), default=0.0) + start_s
     recovery_s = longest_s if None in outages_s else min(longest_s, max(MIN_OBSERVATION_S, outage_s, replaced_s))

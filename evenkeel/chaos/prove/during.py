@@ -40,7 +40,8 @@ def plan(settings: Settings, scope: Scope, *, probe_pods: bool) -> tuple[Observa
         ValueError: The policy or a probe is invalid.
     """
     rest = Rest.for_cluster(settings.open_cluster())
-    if sees_nodes := _may_list_nodes(rest):  # the namespace only chooses the services
+    sees_nodes = _may_list_nodes(rest)
+    if sees_nodes:  # read the whole cluster then; `scope` still chooses the services
         settings = replace(settings, namespace="")
     cluster = settings.open_cluster()
     if probe_pods and (not sees_nodes or cluster.confined_to):
@@ -99,13 +100,13 @@ def _find_subjects(
     """
     cluster = settings.open_cluster()
     rows = {row.name: row for row in estimates.matrix.rows}
-    for key in profile.probes:
+    for key in profile.probes:  # reject probes for a Service that a chosen namespace does not have
         namespace = key.partition("/")[0]
         if any(name.startswith(f"{namespace}/") for name in estimates.application.services):
             services = estimates.snapshot.list_in_namespace(Service, namespace)
             user_probes.require_service(key, [service.name for service in services])
-    wanted = [route for route in profile.inside if probe_pods and route != routes.DNS]
-    if probe_pods and not wanted:
+    inside_routes = [route for route in profile.inside if probe_pods and route != routes.DNS]
+    if probe_pods and not inside_routes:
         raise UsageError("--probe-pods: the policy's `inside` has no route to a Service; add `service` to that list")
     subjects = []
     for name, service in estimates.application.services.items():
@@ -117,7 +118,7 @@ def _find_subjects(
         }
         probes = {key: usable_probes for key, usable_probes in usable.items() if usable_probes}
         context = ExperimentContext(
-            cluster, rest, _applications(service.row), internal_routes=wanted, external_url=settings.app_url
+            cluster, rest, _applications(service.row), internal_routes=inside_routes, external_url=settings.app_url
         )
         resolved = user_probes.from_profile(context, replace(profile, probes=probes))
         if resolved.unmatched_services or (settings.app_url and not context.applications):
@@ -128,9 +129,9 @@ def _find_subjects(
         outside = [*resolved.outside, *user_probes.from_options(context, settings)]
         from_pods = resolved.inside
         other_ports: tuple[int, ...] = ()
-        if wanted and all_chosen and not from_pods and not service.row.down_reason:
-            of_all = replace(context, applications=_all_applications(estimates))
-            from_pods = placements.usable(of_all, _health_checks(context, name, service.aliases))
+        if inside_routes and all_chosen and not from_pods and not service.row.down_reason:
+            context_of_all = replace(context, applications=_all_applications(estimates))
+            from_pods = placements.usable(context_of_all, _health_checks(context, name, service.aliases))
             other_ports = _tcp_ports(estimates.snapshot, name)[1:]
         for targets, is_inside in ((outside, False), (from_pods, True)):
             subjects += [

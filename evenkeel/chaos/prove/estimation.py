@@ -75,7 +75,12 @@ def of_snapshot(
     observations: Observations | None = None,
     outcomes: Sequence[DependencyOutcome] = (),
 ) -> Estimates:
-    """Return the estimates for a cluster or for manifests, like `estimate`. This reads nothing."""
+    """Return the estimates for a cluster or for manifests, like `estimate`. This reads nothing.
+
+    `as_written` is the snapshot without `observations`. The estimates add those, and the `outcomes` of this run's
+    faults on dependencies. The calls between services are found only if the scope is not a single service. A call
+    counts as measured only if its caller's workload has not changed since the measurement.
+    """
     snapshot = as_written if observations is None else as_written.with_observations(observations)
     profile = profile.for_namespace(*scope.namespaces)
     today = datetime.datetime.now(datetime.UTC).date()
@@ -91,11 +96,11 @@ def of_snapshot(
         return Estimates(snapshot, matrix, application, loads)
     digests = {workload.reference: workload_digest(workload.spec) for workload in all_workloads(snapshot)}
     recorded = {entry: Edge(entry.caller, entry.dependency, entry.strength, "") for entry in entries}
-    current = [entry for entry in entries if entry.workload_digest == digests.get(entry.caller)]
+    up_to_date = [entry for entry in entries if entry.workload_digest == digests.get(entry.caller)]
     calls = find_calls(
         application.services,
         written=build_graph(as_written, replace(profile, measured_dependencies=())).edges,
         known=[*build_model(snapshot, profile).dependencies.edges, *recorded.values()],
-        measured=[recorded[entry] for entry in current],
+        measured=[recorded[entry] for entry in up_to_date],
     )
     return Estimates(snapshot, matrix, dataclasses.replace(application, calls=calls, is_whole=True), loads)

@@ -122,9 +122,12 @@ class Executor:
     ) -> tuple[list[Block], Trial | None]:
         """Wait for a steady baseline, inject the fault, roll it back, watch the recovery, and repair any damage.
 
-        Return the fault's closed blocks, the outermost first, and its trial. The trial is None if the fault did not run
-        to its end. `remaining_s` is the time that the run has left. `long_baseline` first measures how often requests
-        fail without a fault. `watch_s` prolongs the watch after the recovery.
+        Return the fault's closed blocks, the outermost first, and its trial. A block is one injection with its
+        rollback, and some faults nest several. The trial is all that the clients and the pods showed around the fault.
+        It is None if the fault did not run to its end.
+
+        `remaining_s` is the time that the run has left. `long_baseline` first measures how often requests fail without
+        a fault. `watch_s` prolongs the watch after the recovery.
 
         Raises:
             ClusterError: The cluster can't be read, or the clients can't be started.
@@ -140,7 +143,7 @@ class Executor:
             if application.clients and not experiments.needs_own_probes(fault, settings):
                 self._require_clients(application, application.clients, fault, steady)
             application = replace(application, failing=frozenset(self.repairer.broken))
-            kills = self._liveness_kills(application)
+            kills_before = self._liveness_kills(application)
             if self.output:
                 self.output.note_baseline(application)
             performed = self._perform(application, fault, settings, remaining_s)
@@ -167,11 +170,12 @@ class Executor:
                 pods=traffic.pods(),
                 noise=traffic.noise,
                 failing=traffic.failing() - self.repairer.broken,
-                liveness_kills=self._liveness_kills(application) - kills,
+                liveness_kills=self._liveness_kills(application) - kills_before,
                 unused=performed.unused,
                 bursts=sorted(performed.bursts),
                 cpu_wait=starvation.cpu_wait_since(blocks[0].history.cluster.cpu_usage, times.injected),
             )
+        # Don't wait for Prometheus if a service still fails. If it recovered meanwhile, the repair would seem the cure.
         blocks[0].verify_recovery(max_wait_s=0 if has_lasting_damage(application, trial) else metrics.MAX_SCRAPE_WAIT_S)
         output = self.output.read(application, trial) if self.output else {}
         return blocks, self.repair(application, replace(trial, output=output))

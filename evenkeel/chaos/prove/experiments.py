@@ -67,6 +67,9 @@ def prepare(
 ) -> list[Prepared]:
     """Return the arguments of each block that `planned` needs, the outermost block first.
 
+    A block is one injection with its rollback. In its settings, `app` has the workloads that it watches, `on` has what
+    it hits, and `edges` has the calls from a caller to a dependency that it disturbs.
+
     Most faults need one block. `Stage.GONE` needs one for each target. `Stage.AWAY_AT_START` needs one for each Service
     that loses its endpoints, around the block that replaces the callers' pods. A fault with a column in the failure
     matrix is rolled back early enough to end within `remaining_s` seconds.
@@ -100,9 +103,10 @@ def prepare(
         experiment = replace(experiment, observe_s=(0, planned.recovery_s), healthy_within_s=healthy_within_s)
         return [Prepared(experiment, replace(settings, app=own, on=NamedWorkloads(own)), fault)]
 
-    # What remains are the faults with a column in the failure matrix. `app` is what is watched, and `on` what is hit.
+    # What remains are the faults with a column in the failure matrix.
     hit = [name for target in planned.targets for name in application.origins(planned, target)]
-    if needs_own_probes(planned, settings):
+    if needs_own_probes(planned, settings):  # the block sends requests itself, besides those of the run's clients
+        # The order decides which services are probed if there are too many.
         names = dict.fromkeys([*hit, *(subject.service for subject in planned.subjects), *apps])
         measured = {name for name in names if apps[name].service and not application.is_unmeasured(name)}
         probed = [apps[name] for name in names if name in measured or name in planned.targets]
@@ -172,6 +176,9 @@ def _timed(experiment: Experiment, planned: PlannedFault, settings: Settings, re
 
 def dry_run(application: Application, planned: PlannedFault, settings: Settings, *, may_wait: bool) -> runner.DryRun:
     """Return what the fault would hit, and why it would be refused. Raises `ClusterError` or `ProfileError`.
+
+    This merges the dry runs of all the fault's injections. The fault is also refused if it would disrupt a node of a
+    service that is degraded already.
 
     If `may_wait` is true, the preflight checks wait for the services in the blast radius to become healthy.
     """

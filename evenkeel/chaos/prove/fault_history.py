@@ -91,16 +91,21 @@ class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="e
     def judged(self, policy: Profile) -> tuple[Conclusion, Trial | None]:
         """Judge the fault by `policy`. Return one conclusion for all of its blocks, and the trial if there is one.
 
+        A block is one injection with its rollback, and the trial is what the run's clients recorded around the fault.
+        The outermost block is judged together with those requests, and the records of the inner blocks are attached to
+        it.
+
         Some checks are only shown and don't affect the verdict, because this kind of fault is expected to fail them or
         a weakness already reports the failure.
         """
         outermost, *inner = self.blocks
         trial = None if self.trial is None else self.trial.restored()
-        has_own_requests = outermost.probes.since < inf and outermost.applications
-        shown = [] if trial is None else targets(self.application, trial, outermost.clock)
-        if has_own_requests:  # the block's own probes replace the plan's probes, but not its journeys
-            shown = [target for target in shown if target.kind == TRAFFIC_KIND]
-        conclusion = judge(outermost, self._with_time_to_start(policy), shown)
+        block_sent_probes = outermost.probes.since < inf
+        client_results = [] if trial is None else targets(self.application, trial, outermost.clock)
+        if block_sent_probes and outermost.applications:
+            # The block's probes of the application replace the run's probes, but not the user's own traffic.
+            client_results = [target for target in client_results if target.kind == TRAFFIC_KIND]
+        conclusion = judge(outermost, self._with_time_to_start(policy), client_results)
         only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(self.application, trial) else set()
         if self.fault.procedure.restarts_container and not self.fault.procedure.is_about_callers:
             only_shown.add(RESTART_OBJECTIVE)  # earlier faults may have raised the kubelet's back-off
@@ -156,7 +161,11 @@ def has_lasting_damage(application: Application, trial: Trial) -> bool:
 
 
 def targets(application: Application, trial: Trial, clock: Clock) -> list[Target]:
-    """Return the entries of run.json for the requests that the fault may have affected."""
+    """Return a `Target`, the entry of run.json with the outages and their limit, for each relevant client.
+
+    The user's journeys and Locust requests are always relevant. A probe is relevant if the fault may have affected its
+    service. A probe that reuses a connection or keeps cookies must also have failed.
+    """
     rollback = trial.lifted if trial.fault.hits_nodes else None
     period = outages.Period(
         start=trial.injected, end=trial.ended, rollback=rollback, format_timestamp=clock.format_timestamp
@@ -173,6 +182,7 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
             if requests.journey and journey_s < inf
             else application.limit_s(requests.service, trial.fault.kind)
         )
+        # Include the successful calls from shortly before the fault, but not the failures from before it.
         sent = requests.history.between(trial.injected - 2 * CLIENT_STEADY_S, inf)
         calls = until_timeout([call for call in sent if call.end >= trial.injected or call.ok], requests.target)
         until = min(requests.history.end, *requests.history.in_flight, inf)

@@ -154,13 +154,15 @@ class Findings:
     def add(self, application: Application, fault: PlannedFault, shown: Conclusion, trial: Trial | None) -> None:
         """Add the result of one fault: diagnose its trial, and update the weaknesses and the tested subjects.
 
-        `application` is the state before the fault, and `shown` is the fault's conclusion. `trial` is None if the fault
-        did not run to its end. If somebody else interfered or the cluster was overloaded, a bad result blames no
-        service, and its subjects usually get another fault.
+        The fault's subjects are the tests of the plan that it covers. Its trial is all that was recorded around it, or
+        None if it did not run to its end. The diagnosis yields sightings, which are weaknesses yet to be confirmed.
+
+        `application` is the state before the fault, and `shown` is the fault's conclusion. If somebody else interfered
+        or the cluster was overloaded, a bad result blames no service, and its subjects usually get another fault.
         """
         if len(fault.targets) == 1:
             self._attempts.update(fault.subjects)
-        own_probes = {
+        tested_by_own_probes = {
             service.name: service.detail for service in shown.measured.services if service.evidence is Evidence.TESTED
         }
         shown = replace(shown, measured=replace(shown.measured, services=[]))  # only the plan knows whom users call
@@ -208,7 +210,7 @@ class Findings:
             else:
                 self.suspect(application, seen)
         concluded = {subject.service for subject in fault.subjects if subject in self.tested}
-        self.tested_by |= {name: own_probes[name] for name in concluded & own_probes.keys()}
+        self.tested_by |= {name: tested_by_own_probes[name] for name in concluded & tested_by_own_probes.keys()}
         # A fault must not pass if it measured none of its subjects, because their requests failed already before it.
         in_vain = (subject for subject in fault.subjects if subject.service in trial.unsteady)
         omissions = [self.unmeasured[subject] for subject in in_vain if subject in self.unmeasured]
@@ -236,10 +238,12 @@ class Findings:
     ) -> None:
         """Record the result of the latest fault for one subject: tested, not measured, or in need of another fault.
 
-        `seen` and `cells` are the sightings and the cell outcomes of this subject. An early return leaves the subject
-        pending, so that it gets another fault.
+        A subject is one test of the plan. `seen` has the weaknesses that this fault showed for it, and `cells` has its
+        measured cells of the failure matrix. The subject stays pending, and gets another fault, if other targets of the
+        same fault may have hidden its result, or if a weakness must be repeated. Otherwise it counts as tested, unless
+        the fault found nothing worse than advice and there is an `omission`: a reason why that proves nothing.
         """
-        alone = self.weaknesses.alone
+        alone = self.weaknesses.alone  # the subjects whose next fault must hit no other target
         if not seen and subject not in alone and coverage.may_show_more_alone(application, trial, subject):
             alone.add(subject)
             return

@@ -22,7 +22,9 @@ def group(
 ) -> list[PlannedFault]:
     """Return faults of one kind that test every subject on one of its `options`.
 
-    The subjects in `alone` share their fault with no other target.
+    A subject is one test of the plan, and its options are the targets of which any one would test it. A fault on nodes
+    or a restart of a prerequisite has one target. For other kinds, each target joins the first fault that has room for
+    it and whose targets are independent of it. The subjects in `alone` share their fault with no other target.
     """
     if hits_nodes(kind):
         return _cover(kind, options)
@@ -32,12 +34,12 @@ def group(
     is_on_calls = PROCEDURES[kind].hits is Hits.CALL
     order_and_rule = _of_calls if is_on_calls else _of_services
     targets, independent = order_and_rule(application, kind, by_target)
-    size = MAX_TARGETS if PROCEDURES[kind].is_held else application.max_starts
+    max_size = MAX_TARGETS if PROCEDURES[kind].is_held else application.max_starts
 
     def may_share(shared: Sequence[str]) -> bool:
         subjects = [subject for target in shared for subject in by_target[target]]
-        starts = len(subjects if kind is Stage.AWAY_AT_START else shared)
-        return starts <= size and not any(subject in alone for subject in subjects) and independent(shared)
+        size = len(subjects if kind is Stage.AWAY_AT_START else shared)  # that stage starts a pod of each caller
+        return size <= max_size and not any(subject in alone for subject in subjects) and independent(shared)
 
     groups: list[list[str]] = []
     for target in targets:
@@ -85,6 +87,7 @@ def _of_services(application: Application, kind: FaultKind, by_target: Subjects)
     needs = cache(partial(application.needs, with_soft=True))
 
     def hit(target: str) -> set[str]:
+        """Return the target and, in `AWAY_AT_START`, the callers whose pods the fault replaces."""
         return {target, *(subject.service for subject in by_target[target] if kind is Stage.AWAY_AT_START)}
 
     def independent(targets: Sequence[str]) -> bool:
@@ -94,7 +97,9 @@ def _of_services(application: Application, kind: FaultKind, by_target: Subjects)
             return False  # each kind needs other permissions
         if PROCEDURES[kind].restarts_container and _share_journey(application, targets):
             return False  # a kill can break the journey for good, and then no repetition can find the culprit
-        return len(set(workloads)) == len(workloads) and all(
+        if len(set(workloads)) < len(workloads):
+            return False  # two of the services have the same workload
+        return all(
             hit(other).isdisjoint(needs(name)) for target, other in permutations(targets, 2) for name in hit(target)
         )
 

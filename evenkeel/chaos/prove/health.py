@@ -50,7 +50,11 @@ def degradation(replicas: int, pods: Sequence[Pod], now: float) -> str:
 
 
 def _stuck_state(pod: Pod, now: float) -> str:
-    """Describe how a pod is stuck, such as "keeps restarting". The text is empty if the pod is Ready or starting."""
+    """Describe how a pod is stuck, such as "keeps restarting", or return an empty string if it is not.
+
+    A pod that is Ready or still starting is not stuck, unless one of its containers is in a crash loop or waits for an
+    abnormal reason. A pod that can't be scheduled is stuck at once. `now` is a Unix time.
+    """
     for container in (*(pod.status.init_container_statuses or ()), *(pod.status.container_statuses or ())):
         if container.state.waiting and container.state.waiting.reason not in STARTING_REASONS:
             return f"is in {container.state.waiting.reason}"

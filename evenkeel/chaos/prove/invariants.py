@@ -62,7 +62,12 @@ def interrupted(scene: Scene) -> list[Requests]:
 
 
 def _recovered(scene: Scene) -> list[Requests]:
-    """Return the clients that reach the scene's service, failed during the trial, and recovered without a restart."""
+    """Return the clients that reach the scene's service, failed during the trial, and recovered without a restart.
+
+    The candidates are the probes of the service and of its callers, and the user's journeys and Locust requests
+    (`own_clients`). A client is left out if it may need a service that still fails or was restarted, or if another
+    service on the same disrupted node may explain its failures.
+    """
     trial, application = scene.trial, scene.application
     broken = {caller for name in (*trial.failing, *trial.restarted) for caller in application.callers_of(name)}
     reaching = [*trial.of([scene.service]), *trial.of(application.callers_of(scene.service) - {scene.service})]
@@ -115,7 +120,11 @@ def isolation(scene: Scene) -> Iterator[Sighting]:
 
 
 def _restarts(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:
-    """Yield a sighting if containers of `service` exited, or were killed by a liveness probe, without `dependency`."""
+    """Yield a sighting if containers of `service` restarted while the fault disturbed its `dependency`.
+
+    A container counts if a liveness probe killed it, or if it exited by itself. A service that can't be tested, or that
+    failed already before the fault, is skipped.
+    """
     trial = scene.trial
     # A leader that can't renew its Lease exits by design.
     may_be_leader = dependency == KUBERNETES_API
@@ -127,6 +136,7 @@ def _restarts(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]
     if restarted := killed or exited:
         evidence = f"{len(restarted)} of {count(len(pods), 'pod')} exited with code {restarted[0].exit_code}"
         onset_s = min(trial.since_injection(at for pod in pods for at in pod.restarts), default=0.0)
+        # A repetition must keep the fault in place for long enough to show the first restart again.
         hold_s = hold_beyond_s(onset_s) if trial.fault.procedure.is_held else 0.0
         sighting = scene.sighting(Invariant.ISOLATION, Kind.RESTARTS, evidence, None, (service, dependency))
         yield replace(sighting, hold_s=hold_s, rivals=scene.rivals(service))
@@ -182,11 +192,13 @@ def recovery(scene: Scene) -> Iterator[Sighting]:
 def _broken_service(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:
     """Yield a sighting if `service` was still failing at the end of the trial.
 
-    A service is not blamed if it calls another failing service, unless it needed a restart of its own.
+    `dependency` is what the fault took away from the service, and is empty if the fault hit the service's own pods. The
+    sighting blames a pair (service, dependency). A service is not blamed if it calls another failing service, unless it
+    needed a restart of its own.
     """
     trial = scene.trial
-    is_root = service in trial.restarted or scene.application.is_root(service, trial.failing)
-    if service not in trial.failing or not is_root:
+    may_be_root_cause = service in trial.restarted or scene.application.is_root(service, trial.failing)
+    if service not in trial.failing or not may_be_root_cause:
         return
     requests = next((requests for requests in trial.of([service]) if requests.is_failing), None)
     evidence = _still_failing(trial, requests)

@@ -46,6 +46,9 @@ class LateDamage:
     def sightings(self, application: Application) -> Iterator[Sighting]:
         """Restart the services that had recovered and keep failing now, and yield a weakness for each.
 
+        Each weakness is traced to the latest fault that disturbed the service. It names a dependency only if the
+        restart cured the service.
+
         After an overload nothing is done, because healthy services fail too and a restart adds load.
         """
         traffic = self._repairer.traffic
@@ -62,13 +65,13 @@ class LateDamage:
             subject, experiment, healthy = self._latest[service]
             first = next(call for call in requests[service].history.calls if call.error)
             after_s = max(0.0, first.start - healthy)
+            # If that fault hit another service, this one was disturbed as its caller.
             dependency = subject.dependency or (subject.service if subject.service != service else "")
-            is_stuck = has_helped and bool(dependency)
             yield Sighting(
                 weakness=Weakness(
                     WeaknessKind.NO_RECOVERY,
                     service,
-                    dependency if is_stuck else "",
+                    dependency if has_helped else "",
                     f"{requests[service].label} began to fail ({first.error}) {after_s:.0f} s after the fault was over",
                     application.services[service].row.workloads[0],
                     experiments=[experiment],

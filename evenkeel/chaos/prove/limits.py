@@ -23,14 +23,16 @@ def exceeded(
 ) -> Iterator[Sighting]:
     """Yield a sighting for each outage that was longer than the policy allows.
 
-    An outage is left out if one of `sightings`, or the outage of a dependency, already explains it.
+    A sighting is a weakness as one fault has shown it. `outcomes` has the measured cells of the failure matrix, and
+    `sightings` has what the fault has shown otherwise. An outage is left out if one of `sightings`, or the outage of a
+    dependency, already explains it.
     """
-    over = {cell.subject.service: cell for cell in outcomes if cell.measurement and cell.measurement.over_limit}
-    explained = {*over, *(sighting.weakness.service for sighting in sightings)}
+    over_limit = {cell.subject.service: cell for cell in outcomes if cell.measurement and cell.measurement.over_limit}
+    explained = {*over_limit, *(sighting.weakness.service for sighting in sightings)}
     fault = trial.fault
     if fault.scenario is not None:
         yield from _of_journeys(application, trial, fault.scenario, explained)
-    for name, outcome in over.items():
+    for name, outcome in over_limit.items():
         if not application.is_root(name, explained) or any(sighting.weakness.service == name for sighting in sightings):
             continue
         limit_s = outcome.cell.allowed_s or 0.0
@@ -43,7 +45,7 @@ def exceeded(
         is_predicted = outcome.measurement.estimate.exceeds_limit
         seconds = None if impact.cut_short else impact.seconds
         measured = replace(outcome.cell, effect=impact.effect, seconds=seconds, share=impact.share, blocked=False)
-        is_known = _is_in_baseline(application, name, measured)
+        is_in_baseline = _is_in_baseline(application, name, measured)
         # A fault on nodes blames the service that was out. A fault on pods blames each target that may be the cause.
         targets = application.suspects(fault, "" if fault.hits_nodes else name)
         for target in sorted(targets):
@@ -53,7 +55,7 @@ def exceeded(
             text = evidence if blamed == name else f"through {name}, {evidence}"
             weakness = _weakness(application, blamed, text, {outcome.subject.column: seconds})
             yield Sighting(
-                weakness=replace(weakness, accepted_by="the baseline" if blamed == name and is_known else ""),
+                weakness=replace(weakness, accepted_by="the baseline" if blamed == name and is_in_baseline else ""),
                 subject=outcome.subject if fault.hits_nodes else fault.subject_for(target, target),
                 requests=max(trial.of([name]), key=lambda requests: len(trial.failures(requests)), default=None),
                 rivals=targets - {target},
@@ -65,14 +67,17 @@ def exceeded(
 def _of_journeys(application: Application, trial: Trial, scenario: Scenario, explained: set[str]) -> Iterator[Sighting]:
     """Yield a sighting for each journey whose outage exceeded its limit, once for each target that may be the cause.
 
-    `explained` has the services that already have a weakness or a long outage. Their effect on a journey is not
+    A journey is the user's own function that acts as a client, and a target is a service, node or zone that the fault
+    hit. `explained` has the services that already have a weakness or a long outage. Their effect on a journey is not
     reported again.
     """
     fault = trial.fault
     for requests in (client for client in trial.requests if client.journey and trial.failures(client)):
-        if trial.resumed.get(requests.name) in explained:
+        cured_by = trial.resumed.get(requests.name)  # the service whose restart made the journey work again
+        if cured_by in explained:
             continue
         outage = compute_outage(trial.calls(requests))
+        # The outage has no known length if it lasted until the end, or until the nodes were brought back.
         cut_short = requests.is_failing or (fault.hits_nodes and is_failing(trial.calls(requests), trial.lifted, 0))
         seconds = None if cut_short else outage.proven_s
         targets = suspects(application, fault, requests)

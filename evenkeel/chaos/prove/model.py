@@ -153,7 +153,12 @@ class Application:
         return {name.partition("/")[0] for name in self.services}
 
     def subjects(self) -> list[Subject]:
-        """Return each stage of each call, the faults on each service's own pods, and the cells on nodes."""
+        """Return every test that a plan could contain, without duplicates.
+
+        Each call is tested with each fault on a dependency. Each service is tested with the loss of a pod, a rollout,
+        and each cell of its row in the failure matrix that has a fault. Crashes, killed processes and DNS failures are
+        tested only if the application has all services of its namespaces (`is_whole`).
+        """
         rows = [service.row for service in self.services.values()]
         own = [Subject(row.name, scenario) for row in rows for scenario in (Scenario.POD, Scenario.ROLLOUT)]
         cells = [Subject(row.name, cell.scenario) for row in rows for cell in row.cells if cell.fault]

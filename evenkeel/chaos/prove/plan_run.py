@@ -315,7 +315,11 @@ class PlanRun:
             self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.weaknesses.suspected)
 
     def untested(self, stop_reason: str) -> list[Untested]:
-        """Return the subjects without a result. `stop_reason` applies to those that the plan still has."""
+        """Return the subjects, which are the tests of the plan, that have no result, each with the reason.
+
+        `stop_reason` applies to those that the plan still has. A subject that failed in an earlier run and got no time
+        in this one is reported as not measured, and not merely as left out for lack of time.
+        """
         left_out = {omitted.subject: omitted for omitted in self.plan.untested}
         pending = [
             left_out.get(subject) or Untested(subject, Omission.NOT_MEASURED, stop_reason)
@@ -367,7 +371,9 @@ class PlanRun:
     def _run_fault(self, fault: PlannedFault) -> None:
         """Run one fault, judge it, save its history, and update the findings and the timing estimates.
 
-        If the fault repeats earlier sightings, it is held and watched for as long as those sightings need.
+        If the fault is a repetition that should confirm suspected weaknesses, it is held and watched for as long as
+        those need to show again. Only the duration of a passing fault that is no repetition corrects the estimates of
+        the plan.
         """
         application = self.application
         offered = peak_load.offer(self.estimates, fault, self.settings)
@@ -396,7 +402,7 @@ class PlanRun:
         shown = history_file.keep(history, shown, self.settings.run_directory, blocks[0].run.id)
         if shown.record.injected:
             self._disturbed_until |= dict.fromkeys(self._blast_radius(fault), time.monotonic())
-        known = len(self.findings.weaknesses.confirmed)
+        confirmed_before = len(self.findings.weaknesses.confirmed)
         self.findings.add(application, fault, shown, trial)
         results = self.findings.experiments
         if trial is not None:
@@ -409,14 +415,16 @@ class PlanRun:
             self._replanner.credit(fault, time.monotonic() - started)
         if trial is not None:
             logger.info("fault %d: processes waited for a CPU %.0f%% of the time", len(results), 100 * trial.cpu_wait)
-        outcome = shorten(self._outcome(fault, results, known), REASON_WIDTH, placeholder=" …")
+        outcome = shorten(self._outcome(fault, results, confirmed_before), REASON_WIDTH, placeholder=" …")
         progress.record(f"fault {len(results)}: {outcome}")
         grafana.annotate_and_report(self.settings, results[-1])
 
     def _outcome(self, fault: PlannedFault, results: Sequence[Result], known: int) -> str:
         """Describe the result of the latest fault for the progress output.
 
-        `known` is the number of weaknesses that were confirmed before this fault.
+        The text is the first of these that applies: the weaknesses by their state, a verdict other than a pass, a test
+        that the fault has missed, or the pass. `known` is the number of weaknesses that were confirmed before this
+        fault.
         """
         confirmed = self.findings.weaknesses.confirmed
 

@@ -33,12 +33,20 @@ class Constraints:
 
 
 def make_plan(application: Application, subjects: Iterable[Subject], constraints: Constraints) -> Plan:
-    """Return the plan for `subjects`. Each is either tested by exactly one fault, or listed as untested."""
+    """Return the plan for `subjects`. Each is either tested by exactly one fault, or listed as untested.
+
+    A subject is one thing to test: a scenario for one service or for one of its dependencies. Faults that repeat an
+    earlier one come first, then the most urgent, and then those that take the least time per subject. In that order,
+    each fault is planned if it fits into the remaining time.
+
+    Two sorts of faults are always planned, and use none of that time: the first fault of each kind in
+    `constraints.due`, and every repetition of a kind in `constraints.required`.
+    """
     options, untested = _options(application, subjects, constraints)
     faults = [
         durations.with_duration(application, fault, constraints.slowdowns.get(kind, 1.0))
-        for kind, of_kind in options.items()
-        for fault in grouping.group(application, kind, of_kind, constraints.alone)
+        for kind, targets_by_subject in options.items()
+        for fault in grouping.group(application, kind, targets_by_subject, constraints.alone)
     ]
 
     def is_repetition(fault: PlannedFault) -> bool:
@@ -66,7 +74,11 @@ def make_plan(application: Application, subjects: Iterable[Subject], constraints
 def _options(
     application: Application, subjects: Iterable[Subject], constraints: Constraints
 ) -> tuple[dict[FaultKind, dict[Subject, list[str]]], list[Untested]]:
-    """Return the permitted targets of each subject by kind, and the subjects that have none."""
+    """Return the permitted targets of each subject, grouped by the kind of fault, and the subjects that have none.
+
+    A subject (a scenario for one service or dependency) stays untested if no fault can test it, the cluster does not
+    offer the fault, no client would measure it, or the fault was refused on every one of its targets.
+    """
     options: dict[FaultKind, dict[Subject, list[str]]] = defaultdict(dict)
     untested = []
     refused = constraints.refused
@@ -89,6 +101,7 @@ def _options(
             options[subject.kind][subject] = permitted
         else:
             untested.append(Untested(subject, *refused[Aim(subject.kind, targets[0])]))
+    # A refusal makes the run incomplete, which it must not do for a service that the policy allows to stay untested.
     accepted = application.clients.accepted if application.clients else ()
     return options, [
         Untested(omitted.subject, Omission.UNSUPPORTED, omitted.reason)

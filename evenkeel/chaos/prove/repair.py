@@ -191,19 +191,24 @@ class Repairer:
     def _correct(self, application: Application, trial: Trial, losing: set[str], until: float) -> dict[str, str]:
         """Restart callers of the fault's targets, to see whether the failed checks of the `losing` journeys then pass.
 
-        If they pass, the work was not lost, and the caller only had stale state such as a cache. Return, for each such
-        journey, the caller whose restart has helped.
+        `losing` names the journeys whose accepted work seems to be lost. If their checks pass after a restart, the work
+        was not lost, and the caller only had stale state such as a cache. Return, for each such journey, the caller
+        whose restart has helped. A restart that helps no journey is not tried again after a fault on the same
+        dependencies.
         """
         corrected: dict[str, str] = {}
         hit = {name for target in trial.fault.targets for name in application.origins(trial.fault, target)}
         callers = sorted(_curable(application, trial.fault) - hit)
         for name in self._candidates(callers, {*trial.restarted, *application.failing}):
-            attempt = name, frozenset(hit & application.needs(name, with_soft=True))
-            left = losing - corrected.keys()
-            journeys = {journey for journey in left if application.may_need(self.traffic.entries(journey), [name])}
+            hit_dependencies = frozenset(hit & application.needs(name, with_soft=True))
+            attempt = name, hit_dependencies
+            still_losing = losing - corrected.keys()
+            journeys = {
+                journey for journey in still_losing if application.may_need(self.traffic.entries(journey), [name])
+            }
             if journeys and attempt not in self._no_correction and self._try_restart(application, name):
-                again = self.traffic.settle_again(journeys, until)
-                corrected |= {journey: name for journey, work in again.items() if not (work.lost or work.problem)}
+                rechecked = self.traffic.settle_again(journeys, until)
+                corrected |= {journey: name for journey, work in rechecked.items() if not (work.lost or work.problem)}
                 if name not in corrected.values():
                     self._no_correction.add(attempt)
         return corrected

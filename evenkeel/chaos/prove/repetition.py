@@ -20,19 +20,24 @@ _TIED_TO_A_POD = (WeaknessKind.CUT_AT_SHUTDOWN, WeaknessKind.READY_TOO_EARLY)
 
 
 def is_repeated_by_rollback(application: Application, trial: Trial, sighting: Sighting) -> bool:
-    """Return whether the rollout of one service and its rollback have each shown the weakness, with other pods."""
+    """Return whether the rollout of one service and its rollback have each shown the weakness, with other pods.
+
+    `trial` is the record of the fault, and `sighting` is a weakness that was seen in it. The trial is split in two
+    where the rollback began (`trial.lifted`) and the old pods had exited, and each half is diagnosed on its own. This
+    applies only to weaknesses that show when a pod starts or stops.
+    """
     fault, requests = trial.fault, sighting.requests
     if fault.kind is not Scenario.ROLLOUT or len(fault.targets) > 1:
         return False
     if requests is None or sighting.weakness.kind not in _TIED_TO_A_POD:
         return False
     if sighting.is_faint and _longest_success_s(trial, requests) < LONG_BASELINE_S:
-        return False  # it may be noise
+        return False  # so few failures may be noise
     # The rollback begins while the last pod of the first revision may still be stopping.
     exits = [pod.exited for pod in trial.pods_of(fault.targets[0]) if pod.deleted < trial.lifted]
     boundary = max([trial.lifted, *exits]) + PROPAGATION_S
     if outages.is_failing(trial.calls(requests), boundary, within_s=0):
-        return False  # it is one outage
+        return False  # one outage spans both halves, so it must not count twice
     rollout = replace(trial, ended=boundary)
     rollback = replace(trial, injected=trial.lifted, requests=[_since(sent, boundary) for sent in trial.requests])
     return all(

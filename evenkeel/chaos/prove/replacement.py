@@ -42,18 +42,22 @@ class Replacement:
         if requests.service != self.service or requests.target is None or not requests.is_stateless:
             return []
         # An address that a resolver has cached, or that no longer exists, is not the new pod's doing.
-        reached = (
+        outcomes_from_pod = (
             _RESPONSES if is_by_name(requests.target) else (*_RESPONSES, ProbeOutcome.REFUSED, ProbeOutcome.CLOSED)
         )
+        # `after_start_s` is finite only for the calls during which a new pod was Ready.
         failed = [call for call in self.trial.failures(requests) if self.after_start_s(call) < inf]
         begins_when_ready = any(self.after_start_s(call) <= 2 * PROPAGATION_S for call in failed)
-        rejected = [call for call in failed if outcome(call) is not ProbeOutcome.OK]
-        if not begins_when_ready or (rejected and all(map(self.was_rejected_during_start, rejected))):
+        if not begins_when_ready:
             return []
+        errors = [call for call in failed if outcome(call) is not ProbeOutcome.OK]  # a failure that is OK was only late
+        if errors and all(map(self.was_rejected_during_start, errors)):
+            return []  # the start of another pod may have disturbed the one that responded
+        # In a new pod's first `PROPAGATION_S` seconds, only an error response counts.
         return [
             call
             for call in failed
-            if outcome(call) in reached and not self.may_have_reached_stopping_pod(call)
+            if outcome(call) in outcomes_from_pod and not self.may_have_reached_stopping_pod(call)
             if outcome(call) in REJECTIONS or self.after_start_s(call) > PROPAGATION_S
         ]
 

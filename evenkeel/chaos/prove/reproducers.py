@@ -216,7 +216,12 @@ def _steps(application: Application, sighting: Sighting, within: list[str]) -> l
 
 
 def _step(application: Application, sighting: Sighting, step: ScenarioStep, rest: list[str]) -> list[str]:
-    """Return the code for one step of the scenario, followed by or enclosing the lines `rest`."""
+    """Return the lines of test code for one step of the scenario, followed by or enclosing the lines `rest`.
+
+    `sighting` is the weakness that the test must reproduce, and `rest` is the code of the later steps. A step that
+    starts something, such as a fault, becomes a `with` statement around `rest`. A burst is a number of additional,
+    overlapping calls of a journey.
+    """
     subject = sighting.subject
     service = application.services[subject.service]
     bursts = [f"{name}.burst()" for reference, name in _journeys(sighting).items() if reference in sighting.bursts]
@@ -248,9 +253,8 @@ def _step(application: Application, sighting: Sighting, step: ScenarioStep, rest
             return [_recovery(subject.kind, service), *rest]
         case ScenarioStep.AWAIT_RESPONSES:
             return [_RECOVERS, *rest] if sighting.weakness.invariant is Invariant.BOUNDED_WAITING else rest
-        case (
-            ScenarioStep.REFUSE | ScenarioStep.AWAIT_QUIET
-        ):  # the end of a test's block does as much as its assertions need
+        case ScenarioStep.REFUSE | ScenarioStep.AWAIT_QUIET:
+            # The end of the test's `with` statement does as much as its assertions need.
             return rest
         case _:
             assert_never(step)
@@ -292,7 +296,12 @@ def _recovery(fault: Scenario | Stage, service: Service) -> str:
 
 
 def _assertions(application: Application, sighting: Sighting) -> tuple[list[str], list[str]]:
-    """Return the lines within the fault's block, and those after it."""
+    """Return the test code that fails while the weakness exists, as two lists of lines.
+
+    The first list goes inside the `with` statement that holds the fault, and the second after it. Damage that outlasts
+    the fault is tested by waiting for recovery: `is_stalled` means that a journey's work is no longer done, and `lasts`
+    that the client kept failing. Otherwise, the kind of the weakness decides what is asserted.
+    """
     kind, subject = sighting.weakness.kind, sighting.subject
     service = application.services[sighting.weakness.service]
     if sighting.is_stalled:
@@ -300,7 +309,7 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
     if sighting.lasts and sighting.requests and sighting.requests.is_flapping:
         return [], [_RECOVERS, f"{_STAYS_UP}  # on every replica"]
     if sighting.lasts:
-        return [], [_RECOVERS] if sighting.requests else []  # the block itself waits for Ready pods
+        return [], ([_RECOVERS] if sighting.requests else [])  # the `with` statement itself waits for Ready pods
     if kind is Kind.WORK_LOST:
         return [], ["assert client.lost == 0"]
     if _is_restart_of_other(sighting):

@@ -60,10 +60,11 @@ class Scene:
         blamed: tuple[str, str] | None = None,
         **fields: Any,
     ) -> Sighting:
-        """Return a sighting in this scene. Without an `invariant`, the sighting is advice.
+        """Return a `Sighting`: a weakness that this scene has shown, with what a test needs to show it again.
 
-        `requests` is the client that has shown it. `blamed` is the pair (service, dependency) of the weakness, and
-        defaults to that of the scene. `fields` override fields of the `Sighting`.
+        `invariant` is the condition that was violated. Without one, the sighting is only advice. `requests` is the
+        client that has shown the weakness. `blamed` is the pair (service, dependency) of the weakness, and defaults to
+        that of the scene. `fields` override fields of the `Sighting`.
         """
         service, dependency = blamed or (self.service, self.dependency)
         failed = self.trial.failures(requests) if requests else []
@@ -71,11 +72,12 @@ class Scene:
             evidence = f"through {requests.service}, {evidence}"
         workload = self.application.services[service].row.workloads[0]
         fault = self.trial.fault
-        is_of_caller = fault.kind is Stage.GONE  # such a fault has one subject for each caller of its target
+        # A fault that makes a dependency's pod vanish tests each caller separately, so the blamed caller is looked up.
+        has_subject_per_caller = fault.kind is Stage.GONE
         journeys = journeys_through(self.application, self.trial, self.service)
         sighting = Sighting(
             weakness=Weakness(kind, service, dependency, evidence, workload, invariant=invariant),
-            subject=fault.subject_for(self.subject.dependency, service) if is_of_caller else self.subject,
+            subject=fault.subject_for(self.subject.dependency, service) if has_subject_per_caller else self.subject,
             requests=requests,
             error=usual_error(failed),
             is_advice=invariant is None,

@@ -73,7 +73,12 @@ class Scope:
         return not names or subject.column in names
 
     def check(self, application: Application) -> None:
-        """Raise `UsageError` if no service can be tested, or a selected scenario does not exist."""
+        """Raise `UsageError` if no service can be tested, or a selected scenario does not exist.
+
+        `columns` has the values of `--scenario`. Each must be the name of one of the application's scenarios, or that
+        scenario's value in `Scenario`. For whole namespaces, `dependency` and `dns` are always valid. A service that is
+        down only because of NetworkPolicies (`is_isolated`) does not count as untestable here.
+        """
         if all(service.unsupported_reason and not service.is_isolated for service in application.services.values()):
             reasons = (f"{name}: {service.unsupported_reason}" for name, service in application.services.items())
             raise UsageError(f"no fault can test {'; '.join(reasons)}")

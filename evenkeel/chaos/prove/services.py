@@ -25,7 +25,11 @@ def is_user_facing(application: Application, name: str) -> bool:
 
 
 def unmeasurable(application: Application, clients: Clients, subject: Subject) -> Untested | None:
-    """Return why no client would show what a fault does to the subject, if that is so."""
+    """Return why no client would show what a fault does to the subject's service, or None if some client would.
+
+    A service is measured by its own requests. Unless the fault hits nodes, a request to one of its callers or a journey
+    of the user is enough. The omission `NOT_MEASURED` makes the run incomplete, and `UNSUPPORTED` does not.
+    """
     name = subject.service
     if responses := clients.failed_probes.get(name):
         reason = f"its probe fails without any fault ({responses}); correct `probes` in the policy"
@@ -33,7 +37,8 @@ def unmeasurable(application: Application, clients: Clients, subject: Subject) -
     has_caller = clients.has_own or not clients.serving.isdisjoint(application.callers_of(name))
     if name in clients.measured or (has_caller and not hits_nodes(subject.kind)):
         return None
-    if not application.services[name].row.probed_as:
+    has_service = bool(application.services[name].row.probed_as)
+    if not has_service:
         # The restarts and the readiness of a worker show how it copes without a dependency.
         return None if subject.dependency and clients.measured else Untested(subject, Omission.UNSUPPORTED, NO_SERVICE)
     is_required = is_user_facing(application, name) and name not in clients.accepted
@@ -43,13 +48,17 @@ def unmeasurable(application: Application, clients: Clients, subject: Subject) -
 def tested_by(application: Application, trial: Trial, subject: Subject) -> Iterator[tuple[str, str]]:
     """Yield each service that the subject's fault has tested, with the request that did it.
 
-    A caller's request or a journey counts if it failed when only that service was disturbed. A configured address or
-    an open connection is not enough, because the request may never use it.
+    `trial` is the record of the fault. Only real requests count, which show more than that a service is reachable. A
+    request to the subject's service always counts. So does the user's own code, if that service is the application's
+    only entry point.
+
+    A caller's request or a journey counts if it failed when only that service was disturbed. A configured address or an
+    open connection is not enough, because the request may never use it.
     """
     real = [requests for requests in trial.requests if requests.is_real]
     yield from ((subject.service, requests.label) for requests in real if requests.service == subject.service)
-    entries = [name for name in application.services if is_user_facing(application, name)]
-    if application.is_whole and entries == [subject.service]:  # the user's code has no other way in
+    entry_points = [name for name in application.services if is_user_facing(application, name)]
+    if application.is_whole and entry_points == [subject.service]:  # the user's code has no other way in
         yield from ((subject.service, requests.name) for requests in real if requests.is_users)
     if trial.fault.hits_nodes or subject.stage is Stage.AWAY_AT_START:
         return

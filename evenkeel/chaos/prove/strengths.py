@@ -10,25 +10,26 @@ from evenkeel.chaos.prove.scene import Scene, summary, suspects
 def measure(scene: Scene) -> DependencyOutcome | None:
     """Return how the caller behaved during a silence of its dependency, or None if the trial does not show that.
 
-    Any failing request shows that the dependency is hard. It counts as soft only if the policy defines a probe for the
-    caller, and every relevant call has succeeded.
+    A silence is a fault that drops the caller's packets to the dependency. The dependency is hard if a client's
+    requests hang or fail meanwhile. It counts as soft only if the policy defines a probe for the caller, and every
+    relevant call has succeeded.
     """
     trial, call = scene.trial, scene.application.call(scene.subject)
-    defined = [probe for probe in trial.of([call.caller]) if probe.is_defined]
+    policy_probes = [probe for probe in trial.of([call.caller]) if probe.is_defined]
     recovers = Recovery.NO if call.caller in trial.restarted else Recovery.UNKNOWN
-    unowned = (requests for requests in trial.of([""]) if not requests.is_users)
-    clients = (*defined, *scene.own_clients, *unowned)
+    probes_of_no_service = (requests for requests in trial.of([""]) if not requests.is_users)
+    clients = (*policy_probes, *scene.own_clients, *probes_of_no_service)
     sent = [(client, client.started_between(trial.in_place, trial.lifted)) for client in clients]
     hanging = needs.hanging(trial, call.caller)
     if requests := hanging or needs.needing(scene):
         if requests.is_users and len(suspects(scene.application, trial.fault, requests)) > 1:
-            return None
+            return None  # another target of the same fault may have made the user's code fail
         response = Response.HANGS if hanging else Response.FAILS
         evidence = summary(trial, requests)
         recovers = recovers if call.caller in trial.failing else Recovery.YES
-    elif defined and all(calls and all(sent_call.ok for sent_call in calls) for _, calls in sent):
+    elif policy_probes and all(calls and all(sent_call.ok for sent_call in calls) for _, calls in sent):
         if trial.new_pods(call.caller):
-            return None  # a new pod has no filter
+            return None  # the packets of a new pod were not dropped
         response, evidence = Response.UNAFFECTED, f"all {sum(len(calls) for _, calls in sent)} requests succeeded"
     else:
         return None

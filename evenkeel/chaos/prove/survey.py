@@ -27,14 +27,20 @@ MAX_STARTUP_S = 120.0  # a pod that was unready for a moment seems to have taken
 
 
 def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], *namespaces: str) -> Application:
-    """Return the application, without its calls: `rows` of the matrix, and the DaemonSets of `namespaces`."""
+    """Return the services and nodes of the application. The calls between services are found by `find_calls`.
+
+    The services are the `rows` of the failure matrix, and the DaemonSets of `namespaces` that have no row. A backend is
+    the set of pods behind one service. Prerequisites, such as an operator that was installed for the application, are
+    listed apart, and their nodes are left out.
+    """
     cluster = build_model(snapshot, profile).cluster
     tested = [backend for backend in cluster.backends if not backend.is_prerequisite]
     rows = [*rows, *_daemon_rows(tested, namespaces, {row.name for row in rows})]
     backends = {name: backend for backend in cluster.backends if not backend.subset_of for name in _names(backend)}
     nodes = [] if cluster.unknown_nodes else list(cluster.state.nodes.values())
     nodes = [node for node in nodes if not node.node.is_for_prerequisites]
-    # The pods may all land on one node. Those of kind, which share a machine, each report all of its CPUs.
+    # The smallest worker limits how many workloads may start at once, because their pods may all land on it. A sum
+    # would also be wrong on kind, whose nodes share a machine and each report all of its CPUs.
     cpus = [
         quantity((node.node.status.allocatable or {}).get("cpu", 1)) for node in nodes if not node.node.control_plane
     ]
@@ -79,8 +85,10 @@ def _service(row: Row, backend: Backend) -> Service:
     probes = [
         probe for container in containers for probe in (container.readiness_probe, container.liveness_probe) if probe
     ]
+    # Pods on a synthetic node come from manifests, so admission has not yet added the default tolerations to them.
     admitted = not any(pod.node is not None and pod.node.synthetic for pod in ready)
     volumes = [volume for pod in ready for volume in pod.info.spec.volumes or ()]
+    _, unreachable_taint = NODE_FAILURE_TAINTS
     return Service(
         row=row,
         aliases=frozenset(_names(backend)),
@@ -105,7 +113,7 @@ def _service(row: Row, backend: Backend) -> Service:
         stop_s=max((pod.lifecycle.terminates_after_s for pod in ready), default=0.0),
         eviction_s=max(
             (
-                eviction_delay_s(pod_tolerations, NODE_FAILURE_TAINTS[1], admitted=admitted)
+                eviction_delay_s(pod_tolerations, unreachable_taint, admitted=admitted)
                 for pod_tolerations in tolerations
             ),
             default=0,
@@ -130,9 +138,12 @@ def find_calls(
 ) -> list[ServiceCall]:
     """Return the calls that `services` make, sorted by caller and dependency.
 
-    `written` has the edges from manifests and declarations, and `known` has those from all sources, including
-    observation. `measured` has the edges whose strength a fault has shown, and whose caller has not changed since.
+    An edge says that one Kubernetes object depends on another, or on an external address. All edges between the same
+    two services become one call. `written` has the edges from manifests and declarations, and `known` has those from
+    all sources, including observation. `measured` has the edges whose strength (hard or soft) a fault has shown, and
+    whose caller has not changed since.
     """
+    # The name of the service to which each object reference, such as `Deployment shop/web`, belongs.
     names = {f"Service {alias}": name for name, service in services.items() for alias in service.aliases}
     names |= {workload: name for name, service in services.items() for workload in service.row.workloads}
     # Each `key` below is a pair (caller, dependency). If a call is written as both soft and hard, hard wins.
@@ -141,8 +152,11 @@ def find_calls(
     edges = list(_by_call(names, [*written, *known, *measured]))
     workloads = {workload for service in services.values() for workload in service.row.workloads}
     to_pods = {key for key, edge in edges if edge.target in workloads}
+    # What a fault must block for each call: the Service or address that is called. For a call directly to pods, it is
+    # the dependency's Service, or empty if there is none.
     fault_references = {key: f"Service {key[1]}" if services[key[1]].row.probed_as else "" for key in to_pods}
     fault_references |= {key: edge.target for key, edge in edges if edge.target not in workloads}
+    # An `external_only` edge leads from a backend to the proxy in front of it. The call goes the other way.
     routes = {(names.get(edge.target), names.get(edge.source)) for edge in written if edge.external_only}
 
     def is_expected(caller: str, dependency: str) -> bool:

@@ -14,7 +14,10 @@ class UnsupportedError(Exception):
 
 
 def targets_for(application: Application, subject: Subject) -> list[str]:
-    """Return the targets, as in `Aim`, of which any one tests `subject`.
+    """Return the targets on which a fault would test `subject`. A fault on any one of them is enough.
+
+    A subject is a scenario for one service or dependency. For a fault on nodes, the targets are names of nodes or
+    zones. Any other fault has one target: the name of a service, or `caller=dependency`.
 
     Raises:
         UnsupportedError: There is none.
@@ -68,28 +71,31 @@ def _require_own(application: Application, subject: Subject) -> None:
 def _nodes_or_zones(application: Application, hosts: frozenset[str], cell: Cell) -> list[str]:
     """Return the nodes or zones whose failure tests a cell. `hosts` are the nodes that run the service's pods.
 
-    The estimate's worst cases are preferred, and among them those that run a pod of the service. Raises
+    The cell is the estimated outage of one service in one scenario. The estimate's worst cases are preferred, and among
+    them those that run a pod of the service. An empty name stands for the control-plane node of etcd's leader. Raises
     `UnsupportedError` if nothing fits.
     """
     if cell.scenario is Scenario.ZONE:
         kind = "Zone"
         candidates = set(application.zones.values()) - {""}
-        own = candidates & {application.zones.get(node) for node in hosts}
+        hosting = candidates & {application.zones.get(node) for node in hosts}
     else:
         kind = "Node"
         workers = (application.zones.keys() | hosts) - application.control_planes
         candidates = set(application.control_planes) if cell.scenario is Scenario.CONTROL_PLANE else workers
-        own = candidates & hosts
+        hosting = candidates & hosts
     worst = {name for name in candidates if is_worst_case(cell, f"{kind} {name}")}
-    if cell.chain and own and not own & worst:  # the worst case would hit only a dependency
-        severities = {name: estimate_for_target(cell, f"{kind} {name}").severity for name in own}
-        chosen = {name for name in own if severities[name] == max(severities.values())}
-    elif cell.effect not in (Effect.OK, Effect.UNKNOWN):
-        chosen = own & worst or worst
-    elif cell.scenario is Scenario.CONTROL_PLANE and not own:
+    is_caused_by_dependency = bool(cell.chain)
+    if is_caused_by_dependency and hosting and not hosting & worst:
+        # The worst case would hit only the dependency, so take the worst of those that run the service itself.
+        severities = {name: estimate_for_target(cell, f"{kind} {name}").severity for name in hosting}
+        chosen = {name for name in hosting if severities[name] == max(severities.values())}
+    elif cell.effect not in (Effect.OK, Effect.UNKNOWN):  # the estimate predicts harm
+        chosen = (hosting & worst) or worst
+    elif cell.scenario is Scenario.CONTROL_PLANE and not hosting:
         chosen = {"", *candidates}  # the cell claims that the service runs on without any one of them
     else:
-        chosen = own & worst or own
+        chosen = (hosting & worst) or hosting
     if not chosen:
         raise UnsupportedError(
             "its pods are in no known zone" if kind == "Zone" else "its worst case is on a control-plane node"

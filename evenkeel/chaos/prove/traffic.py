@@ -154,7 +154,11 @@ class PlanTraffic:
                     raise locustfile.LocustfileError(users, "it sent nothing to this cluster; use paths, not full URLs")
 
     def _note_responses(self, sent: Sequence[Sent]) -> None:
-        """Record from the first responses which services can be measured, and which probes of the policy fail."""
+        """Record from the first responses which services can be measured, and which probes of the policy fail.
+
+        A service can be measured if a suitable request to it has succeeded, unless a probe that the policy defines for
+        it fails. It is also `serving` if it has answered a real request, and not only a TCP connect or a health check.
+        """
         allowed = service_requests.allowed_routes(self._profile)
         measured, failed_probes = set(), {}
         for name, service in self._services.items():
@@ -212,8 +216,8 @@ class PlanTraffic:
         now = time.monotonic()
         targets = [*self.targets, *([DNS] if routes.DNS in service_requests.allowed_routes(self._profile) else [])]
         if self._sender is not None and self._sender.nodes.isdisjoint(avoided):
-            is_current = sum(series.history.end > now - MAX_LAG_S for series in self._sender.series()) == len(targets)
-            if is_current and now < self._sender_started + LIFETIME_S / 2:
+            reporting_count = sum(series.history.end > now - MAX_LAG_S for series in self._sender.series())
+            if reporting_count == len(targets) and now < self._sender_started + LIFETIME_S / 2:
                 return
         self._sender = None
         self._sending.close()
@@ -250,14 +254,14 @@ class PlanTraffic:
             for requests in self.requests()
             if not all(call.ok for call in requests.started_between(started, inf))
         ]
-        was_too_much = any(requests.service and requests.target in self.targets for requests in failed)
+        has_probe_failed = any(requests.service and requests.target in self.targets for requests in failed)
         for journey in candidates:
             work = journey.settle(time.monotonic(), since=started)
-            has_failed = errors[journey.name] or journey.name in {requests.name for requests in failed}
-            if not (was_too_much or has_failed or work.lost or work.problem):
+            has_journey_failed = errors[journey.name] or journey.name in {requests.name for requests in failed}
+            if not (has_probe_failed or has_journey_failed or work.lost or work.problem):
                 self._overlapping.append(journey)
             else:
-                journey.forget(time.monotonic())
+                journey.forget(time.monotonic())  # so that the work of this burst is not checked after a fault
 
     def start_bursts(self, is_wanted: Callable[[frozenset[str]], bool]) -> dict[str, Burst]:
         """Start a burst of each qualified, working journey whose `entries` satisfy `is_wanted`. Return them by name."""

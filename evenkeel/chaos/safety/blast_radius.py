@@ -143,9 +143,9 @@ def affected(
 ) -> list[AffectedService]:
     """Return the services that one of `footprints` would leave without a Ready pod, on any one of their ports.
 
-    A service that has no Ready pod now is left out, because the fault takes nothing from it. `others` are the
-    footprints of the faults that are in place at the same time. A workload `under_test`, such as
-    "DaemonSet shop/agent", is a service whatever its kind.
+    A footprint describes the pods that a fault hits at the same time. `others` are the footprints of other faults that
+    are in place meanwhile. A service that has no Ready pod now is left out, because the fault takes nothing from it. A
+    workload `under_test`, such as "DaemonSet shop/agent", is a service whatever its kind.
     """
     others = [other.remaining(pods) for other in others]
     ready = [pod for pod in pods if pod.ready]

@@ -75,16 +75,17 @@ def heal(
     for _ in attempts(timeout_s, RETRY_INTERVAL_S):
         try:
             with FileLock(f"{journal.path}.lock", timeout=RETRY_INTERVAL_S, mode=0o600):
-                in_order = True  # False once the removal of one of the run's own objects has failed
+                has_removal_failed = False
                 for entry in remaining():
-                    if not entry.fault and not in_order:
+                    is_own_object = not entry.fault
+                    if is_own_object and has_removal_failed:
                         continue
                     failure = _try_rollback(entry, open_cluster, incomplete)
                     if failure:
                         if errors.get(entry.id) != failure:
                             logger.warning("not undone yet: %s: %s", entry.rollback.text, failure)
                         errors[entry.id] = failure
-                        in_order = in_order and bool(entry.fault)
+                        has_removal_failed = has_removal_failed or is_own_object
                     else:
                         undone[entry.id] = entry.rollback.text
                         logger.info("undone by %s: %s", by, entry.rollback.text)

@@ -77,7 +77,11 @@ class HealedRun(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def find(paths: Iterable[Path]) -> list[Leftover]:
-    """Return the runs with pending rollbacks among the journals at `paths`. Raises `StateError` for an unsafe file."""
+    """Return the runs with pending rollbacks among the journals at `paths`, including runs that are still alive.
+
+    A journal has a record of each process that has opened it. The owner of a run is its runner if that is alive, or
+    else its live watchdog, or else the last process on another host. Raises `StateError` for an unsafe file.
+    """
     leftovers = []
     for journal in map(Journal, paths):
         if pending := journal.pending():

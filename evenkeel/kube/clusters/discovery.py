@@ -77,9 +77,8 @@ def read_facts(cluster: Cluster, client: Client) -> dict[str, Any]:
             f"{cluster_label} returned a response that is not from a Kubernetes API server: {error}; "
             "check the server address in the kubeconfig"
         ) from error
-    has_balancers = not cluster.unsupported_reason(
-        Capability.LOAD_BALANCER
-    )  # the Kubernetes API does not show load balancers
+    # The Kubernetes API does not show the load balancers of the API servers, so only some providers know them.
+    has_balancers = not cluster.unsupported_reason(Capability.LOAD_BALANCER)
     return {
         "name": cluster.name,
         "provider": cluster.provider,

@@ -44,7 +44,10 @@ class _Output(msgspec.Struct, rename="camel"):
 
 
 def run(plugin: Exec, server: Server, *, first: bool, detached: bool = False) -> Credentials:
-    """Run the plugin and return its token, its client certificate, or both. `detached` hides the terminal.
+    """Run the plugin and return its token, its client certificate, or both.
+
+    `first` says that these credentials are fetched for the first time. If a user is at the terminal, that call gets a
+    longer timeout, to leave time for a login. `detached` hides the terminal from the plugin.
 
     Raises:
         CredentialsError: It is missing, fails, times out, or prints something else. The message holds no secret.

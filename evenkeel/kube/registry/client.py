@@ -113,7 +113,7 @@ def _ask(reference: Reference, session: requests.Session, config: DockerConfig) 
         url = url.replace("https", "http", 1)  # as Docker does on loopback
         response = _send(session, "HEAD", url)
     authorization = ""
-    sees_everything = response.status != HTTPStatus.UNAUTHORIZED
+    needs_no_login = response.status != HTTPStatus.UNAUTHORIZED
     if response.status == HTTPStatus.UNAUTHORIZED:
         login = config.authorization(registry)
         challenge = response.headers.get("WWW-Authenticate", "")
@@ -122,9 +122,10 @@ def _ask(reference: Reference, session: requests.Session, config: DockerConfig) 
         response = _send(session, "HEAD", url, authorization) if authorization else response
     for _ in range(MAX_REDIRECTS):
         target = urljoin(url, response.headers.get("Location", ""))
-        if not HTTPStatus.MULTIPLE_CHOICES < response.status < HTTPStatus.BAD_REQUEST or target[:8] != "https://":
+        is_redirect = HTTPStatus.MULTIPLE_CHOICES < response.status < HTTPStatus.BAD_REQUEST
+        if not is_redirect or not target.startswith("https://"):
             break
-        url, authorization = target, ""
+        url, authorization = target, ""  # the login must not reach another host
         response = _send(session, "HEAD", url)
     if response.status == HTTPStatus.OK and "html" not in response.headers.get("Content-Type", ""):
         return ImageAnswer(Availability.AVAILABLE)
@@ -132,7 +133,7 @@ def _ask(reference: Reference, session: requests.Session, config: DockerConfig) 
         errors = _send(session, "GET", url, authorization).body.get("errors")
         codes = [error.get("code") for error in errors if isinstance(error, dict)] if isinstance(errors, list) else []
         # Any web server says 404, and some registries hide the repositories that the user may not read.
-        if "MANIFEST_UNKNOWN" in codes or ("NAME_UNKNOWN" in codes and sees_everything):
+        if "MANIFEST_UNKNOWN" in codes or ("NAME_UNKNOWN" in codes and needs_no_login):
             return ImageAnswer(Availability.GONE, f"{registry} does not have it")
     if response.status in (HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN):
         return _unknown(f"{registry} does not allow the request; try `docker login`")

@@ -36,5 +36,6 @@ def parse(image: str) -> Reference | None:
     match = _NAME.fullmatch(rest if has_host else image) if len(image) <= MAX_LENGTH else None
     if match is None or not _HOST.fullmatch(registry):
         return None
-    repository = f"library/{match[1]}" if registry == DOCKER_HUB and "/" not in match[1] else match[1]
-    return Reference(registry, repository, match[3] or match[2] or "latest")
+    name, tag, digest = match.groups()
+    repository = f"library/{name}" if registry == DOCKER_HUB and "/" not in name else name
+    return Reference(registry, repository, digest or tag or "latest")

@@ -36,20 +36,24 @@ class Addition(StrEnum):
 
 
 def mark_additions(policy: Object, spec: Any) -> None:
-    """Annotate an object whose `spec` makes it a policy that adds spread rules or budgets."""
+    """Annotate an object whose `spec` makes it a policy that adds spread rules or budgets.
+
+    The annotation has one glob pattern `ADDITION/KIND/NAMESPACE`, such as `spread/Deployment/shop-*`, for each thing
+    that the policy may add. Only the rules of `kyverno.io` are read for their kinds; other policies match every kind.
+    """
     group = policy.api_version.rpartition("/")[0]
     if group == _KYVERNO_GROUP:
-        words = [word for rule in unstructured.mappings(spec, "rules") for word in _kyverno_rule(rule, policy)]
+        patterns = [pattern for rule in unstructured.mappings(spec, "rules") for pattern in _kyverno_rule(rule, policy)]
     elif group in _OTHER_GROUPS:
         fields = unstructured.mapping(spec)
         mutations = [fields.get(name) for name in ("mutations", "location", "parameters")]
         generations = [fields.get("generate"), fields.get("variables")] if "generate" in fields else None
         namespaces = unstructured.texts(spec, "match.namespaces") or [policy.namespace or "*"]
-        words = [f"{addition}/*/{name}" for addition in _additions(mutations, generations) for name in namespaces]
+        patterns = [f"{addition}/*/{name}" for addition in _additions(mutations, generations) for name in namespaces]
     else:
         return
-    if words:
-        policy.metadata.annotations = policy.annotations | {ADDS_ANNOTATION: " ".join(words)}
+    if patterns:
+        policy.metadata.annotations = policy.annotations | {ADDS_ANNOTATION: " ".join(patterns)}
 
 
 def _kyverno_rule(rule: dict[str, Any], policy: Object) -> Iterator[str]:

@@ -33,7 +33,12 @@ class CustomScaler(NamedTuple):
 
 
 def mark_if_it_scales(obj: Object, spec: Any) -> bool:
-    """Annotate a resource whose `spec` targets the scale of a workload, and return whether it does."""
+    """Annotate a resource whose `spec` targets the scale of a workload, and return whether it does.
+
+    A field such as `scaleTargetRef` always counts. A general one, such as `targetRef`, counts only if the resource's
+    kind suggests scaling or its spec has a minimum of replicas. The annotations record the workload, and the first
+    positive minimum.
+    """
     minimums = {path: unstructured.get_nested(spec, path) for path in _MINIMUM_PATHS}
     may_scale = _SCALING_KIND.match(obj.kind) or any(value is not None for value in minimums.values())
     for field in (*_SCALE_REFERENCES, *(_GENERAL_REFERENCES if may_scale else ())):

@@ -102,6 +102,7 @@ def read(
         )
     listings = dict.fromkeys(listable, Listing(unreadable="they were not requested"))
     listings.update(zip(wanted, lists, strict=True))
+    # A best-effort kind, such as pod metrics, counts as empty if it can't be read.
     listings |= {kind: Listing() for kind, listing in listings.items() if kind.best_effort and listing.unreadable}
     problems = [problem for listing in listings.values() for problem in listing.problems]
     times = [listing.taken for listing in listings.values() if listing.taken is not None]
@@ -170,7 +171,11 @@ def list_kind(
 
 
 def _list_version(client: Client, kind: Kind, version: str, limiter: ReadLimiter, namespace: str) -> Listing | None:
-    """List all pages of a kind in one API version, or return None if that version does not serve it."""
+    """List all pages of a kind in one API version, or return None if that version does not serve it.
+
+    If the server refuses the request, the listing has no objects and says why. Raises `LimitError` if the input exceeds
+    a limit, for example if the server keeps sending partly filled pages.
+    """
     prefix = f"/apis/{kind.group}/{version}" if kind.group else f"/api/{version}"
     if namespace and kind.namespaced:
         prefix += f"/namespaces/{namespace}"
@@ -188,7 +193,7 @@ def _list_version(client: Client, kind: Kind, version: str, limiter: ReadLimiter
         response = raw.get(client, f"{prefix}/{kind.plural}", query, accept=accept)
         if response.status == 404:
             return None
-        if response.status == 410 and restarts < MAX_LIST_RESTARTS:
+        if response.status == 410 and restarts < MAX_LIST_RESTARTS:  # the continue token has expired
             restarts += 1
             token = ""
             listing = Listing()
@@ -202,7 +207,7 @@ def _list_version(client: Client, kind: Kind, version: str, limiter: ReadLimiter
         try:
             page = decoder.decode(response.body)
             listing.objects += (decode.normalize(kind, obj) for obj in page.items or ())
-        except msgspec.ValidationError:
+        except msgspec.ValidationError:  # decode the objects one by one, so that only the malformed ones are lost
             page = msgspec.json.decode(response.body, type=raw.Page[msgspec.Raw])
             listing.objects += decode.decode_each(kind, page.items or (), listing.problems.append)
         item_count = len(page.items or ())

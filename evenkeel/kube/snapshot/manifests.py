@@ -118,24 +118,29 @@ class Reader:
     def add_document(self, raw: Any, file: str, line: int) -> None:
         """Add one object, or the items of a List. Other documents, such as Helm values, are ignored."""
         api_version = unstructured.get_nested(raw, "apiVersion")
-        name = unstructured.get_nested(raw, "kind")
-        if not (isinstance(api_version, str) and api_version and isinstance(name, str) and name):
+        kind_name = unstructured.get_nested(raw, "kind")
+        if not (isinstance(api_version, str) and api_version and isinstance(kind_name, str) and kind_name):
             if is_untyped_object(raw):
                 self.problems.append(Problem(file=file, line=line, message="an object lacks `apiVersion` or `kind`"))
             return
         if is_mistaken_for_list(raw):
-            message = f"a {name} has `items`, so kubectl takes it for a List and does not apply it; remove that field"
+            message = (
+                f"a {kind_name} has `items`, so kubectl takes it for a List and does not apply it; remove that field"
+            )
             self.problems.append(Problem(file=file, line=line, message=message))
             return
         if isinstance(raw.get("items"), list):  # kubectl takes this for a List, whatever its kind
-            type_fields = {"apiVersion": api_version, "kind": name.removesuffix("List")} if name != "List" else {}
+            type_fields = (
+                {"apiVersion": api_version, "kind": kind_name.removesuffix("List")} if kind_name != "List" else {}
+            )
             for entry in raw["items"]:
                 if isinstance(entry, dict):
                     self.add_document({**type_fields, **entry}, file, line)
             return
-        kind = by_api(api_version, name)
+        kind = by_api(api_version, kind_name)
         try:
             if kind is None:
+                # Only the metadata of an unknown kind is kept, so annotations record what its spec means.
                 other = msgspec.convert(raw, Object)
                 decode.drop_internal_fields(other)
                 other.file, other.line = file, line
@@ -147,7 +152,7 @@ class Reader:
                 return
             obj = decode.from_dict(kind, raw)
         except msgspec.ValidationError as error:
-            self.problems.append(decode.validation_problem(name, raw, error, file, line))
+            self.problems.append(decode.validation_problem(kind_name, raw, error, file, line))
             return
         obj.file = file
         obj.line = line

@@ -28,11 +28,12 @@ def without_owned(objects: Objects) -> Objects:
     def is_owned(obj: Object) -> bool:
         owners = [(owner.kind, owner.name) for owner in obj.metadata.owner_references or () if owner.kind != "Node"]
         if obj.controller is None:
-            owners = [owner for owner in owners if owner[0] in {model.__name__ for model in adopters}]
+            # Without a controller, only a reference to one of these workloads counts as ownership.
+            owners = [(kind, name) for kind, name in owners if kind in {model.__name__ for model in adopters}]
             if any(_adopts(workload, obj) for workload in workloads.get(obj.namespace, ())):
                 return True
         if isinstance(obj, Pod):
-            owners.append(("Deployment", deployment_name(obj)))
+            owners.append(("Deployment", deployment_name(obj)))  # the ReplicaSet in between may be missing
         return any((obj.namespace, kind, name) in existing for kind, name in owners if name)
 
     remaining: Objects = {

@@ -122,6 +122,11 @@ class Redaction:
         return self._word_cache[word]
 
     def _is_harmless(self, word: str) -> bool:
+        """Return whether a word can't be a secret, and may therefore be saved as it is.
+
+        That holds for very short words, short numbers and round sizes, known words and settings, and compounds such as
+        `http_requests_total` whose parts are all known.
+        """
         if _HARMLESS.fullmatch(word) or word in _API_CONSTANTS or word.lstrip("-").lower() in self._known:
             return True
         if _SETTING.fullmatch(word) and _normalize_setting(word) in self._known_settings:
@@ -162,19 +167,21 @@ def _object_names(objects: Iterable[Object]) -> set[str]:
 
 @cache
 def _redactor_for(field_type: Any) -> Redactor | None:
-    """Return the function that redacts values of a type, or None if they can't hold a secret."""
+    """Return the function that redacts values of a type, or None if they can't hold a secret.
+
+    Fields that are annotated as `FreeText` or `ImageReference`, and untyped ones, can hold a secret. A struct, a dict,
+    a list or a union needs redaction if a type within it does.
+    """
     origin = get_origin(field_type)
     type_arguments = get_args(field_type)
     if field_type is Any:
         return _redact_untyped
     if origin is Annotated:
-        return (
-            Redaction.text
-            if field_type == FreeText
-            else _redact_image
-            if field_type == ImageReference
-            else _redactor_for(type_arguments[0])
-        )
+        if field_type == FreeText:
+            return Redaction.text
+        if field_type == ImageReference:
+            return _redact_image
+        return _redactor_for(type_arguments[0])
     if isinstance(field_type, type) and issubclass(field_type, msgspec.Struct):
         redactors = {
             f.encode_name: redactor
@@ -184,14 +191,15 @@ def _redactor_for(field_type: Any) -> Redactor | None:
         return _struct_redactor(redactors) if redactors else None
     if origin is dict:
         redactor = _redactor_for(type_arguments[1])
-        return _redact_mapping if redactor is Redaction.text else _redact_untyped if redactor else None
+        if redactor is None:
+            return None
+        return _redact_mapping if redactor is Redaction.text else _redact_untyped
     if origin is list:
         item_redactor = _redactor_for(type_arguments[0])
-        return (
-            None
-            if item_redactor is None
-            else lambda redaction, value: [item_redactor(redaction, item) for item in value]
-        )
+        if item_redactor is None:
+            return None
+        return lambda redaction, value: [item_redactor(redaction, item) for item in value]
+    # What remains is a union, such as `FreeText | None`, or a plain type, which has no arguments.
     return next((redactor for item in type_arguments if (redactor := _redactor_for(item)) is not None), None)
 
 

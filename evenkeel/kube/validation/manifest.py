@@ -48,11 +48,14 @@ def validate(manifest: dict[str, Any]) -> list[FieldError]:
     decoded = walk.object(type_name, True, manifest, None)
     kind = by_api(manifest["apiVersion"], manifest["kind"])
     walk.report(None, metadata_errors(decoded, namespaced=kind is not None and kind.namespaced))
-    replaced = _replaced_volumes(decoded)
+    unused_paths = _replaced_volumes(decoded)
     errors = walk.certain + walk.uncertain
     if _is_created_by_program(decoded):
         errors = [_left_to_program(error) if error.incomplete else error for error in errors]
-    return [error for error in errors if not (error.path.startswith(replaced) and (error.incomplete or error.value))]
+    # No pod gets the volumes that claim templates replace, so missing fields and invalid values in them do no harm.
+    return [
+        error for error in errors if not (error.path.startswith(unused_paths) and (error.incomplete or error.value))
+    ]
 
 
 def _is_created_by_program(manifest: Part) -> bool:
@@ -88,8 +91,13 @@ class _Walk:
         self._unknown_values = 0
 
     def object(self, type_name: str, validated: bool, value: dict[Any, Any], place: Place) -> Part:
+        """Check a mapping of the schema type `type_name`, and return those of its fields that could be decoded.
+
+        Each field is checked first, then that the required fields are present, and last the type's rule, which relates
+        several fields. Unless the object is `validated`, only the names and types of its fields are checked.
+        """
         definition = object_type(type_name, validated)
-        unknown_values = self._unknown_values
+        variables_before = self._unknown_values
         shapes = definition.fields
         decoded = {}
         has_unknown_field = False
@@ -98,15 +106,16 @@ class _Walk:
             if shape is None:
                 has_unknown_field = True
                 self._unknown_field(str(key), (place, key, type_name))
-            elif item is None or (item == "" and key in definition.required and shape.zero == ""):
-                continue
+            elif item is None or (item == "" and key in definition.required and shape.is_string):
+                continue  # the field counts as absent, which is reported below if it is required
             elif (result := self._value(shape, item, (place, key, type_name))) is not None:
                 decoded[key] = result
         for key in definition.required:
             if value.get(key) in (None, "", []):
                 self.report(place, [missing(key)])
-        # What a variable stands for may satisfy the rule.
-        if definition.rule is not None and unknown_values == self._unknown_values:
+        # The rule is skipped if a field is invalid only because of a `${variable}`, whose value may satisfy the rule.
+        has_variable = self._unknown_values != variables_before
+        if definition.rule is not None and not has_variable:
             errors = definition.rule(decoded)
             if has_unknown_field:  # it may be a newer alternative to the fields of which the object needs one
                 errors = (error for error in errors if error.path or not error.incomplete)
@@ -114,6 +123,11 @@ class _Walk:
         return decoded
 
     def _value(self, shape: Shape, value: Any, place: Place) -> Any:
+        """Check a value against its `shape`, and return it as decoded, or None if the API server could not decode it.
+
+        Objects, lists and maps are checked recursively. A scalar that can be decoded is returned even if it is invalid,
+        and only the first check that it fails is reported.
+        """
         if type(value) not in shape.python_types:
             if shape is ANYTHING:
                 return value
@@ -123,10 +137,10 @@ class _Walk:
             return self.object(shape.type_name, shape.validated, value, place)
         if shape.item is not None:
             return self._list(shape.item, value, place) if type(value) is list else self._map(shape, value, place)
-        if shape.decodes is not None and (message := shape.decodes(value)):
-            if shape.zero == "" and is_placeholder(value):
+        if shape.decode_error is not None and (message := shape.decode_error(value)):
+            if shape.is_string and is_placeholder(value):
                 return value  # an encrypted Secret, or a certificate to be filled in: no rule reads it
-            self._undecodable(place, value, message, quotable=shape.zero != "")
+            self._undecodable(place, value, message, quotable=not shape.is_string)  # a string may be a secret
             return None
         for check in shape.checks:
             if message := check(value):

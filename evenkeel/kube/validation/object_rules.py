@@ -174,6 +174,7 @@ def _cron_job(spec: Part) -> Errors:
 
 
 def _autoscaler(spec: Part) -> Errors:
+    """Yield the errors in the replica bounds and the scale target of a HorizontalPodAutoscaler's spec."""
     minimum = spec.get("minReplicas", 1)
     if (maximum := spec.get("maxReplicas")) is not None and maximum < max(minimum, 1):
         yield FieldError("maxReplicas", f"must be at least 1 and minReplicas, {minimum}", maximum)
@@ -184,7 +185,8 @@ def _autoscaler(spec: Part) -> Errors:
         yield FieldError("minReplicas", "must be 1 or more without an Object or External metric", minimum)
     target = spec.get("scaleTargetRef", EMPTY)
     version = target.get("apiVersion", "")
-    if target and target.get("kind") != "ReplicationController" and (version.count("/") != 1 or version[0] == "/"):
+    has_group = version.count("/") == 1 and not version.startswith("/")
+    if target and target.get("kind") != "ReplicationController" and not has_group:  # that kind is in the core group
         message = "must have the form group/version, such as apps/v1"
         yield FieldError("scaleTargetRef.apiVersion", message, version, incomplete=not version)
 
@@ -263,10 +265,11 @@ def _limit_range(item: Part) -> Errors:
 
 
 def _service(spec: Part) -> Errors:
-    kind = spec.get("type") or "ClusterIP"
+    """Yield the errors in a Service's spec: fields that its type requires or forbids, and ports that conflict."""
+    service_type = spec.get("type") or "ClusterIP"
     is_headless = spec.get("clusterIP") == "None"
     ports = spec.get("ports", ())
-    if kind == "ExternalName":
+    if service_type == "ExternalName":
         yield from checked("externalName", spec.get("externalName", "").removesuffix("."), formats.dns_subdomain)
         yield from forbidden(spec, "for the type ExternalName", "clusterIP", "ipFamilies", "ipFamilyPolicy")
     elif not ports and not is_headless:
@@ -274,15 +277,16 @@ def _service(spec: Part) -> Errors:
     yield from distinct(spec, "ipFamilies")
     for index, address in enumerate(spec.get("externalIPs", ())):
         yield from checked(f"externalIPs[{index}]", address, _routable)
-    if kind != "LoadBalancer":
+    if service_type != "LoadBalancer":
         only_balanced = ("loadBalancerSourceRanges", "loadBalancerClass", "allocateLoadBalancerNodePorts")
         yield from forbidden(spec, "unless the type is LoadBalancer", *only_balanced)
-    if kind in ("NodePort", "LoadBalancer"):
+    if service_type in ("NodePort", "LoadBalancer"):
         if is_headless:
-            yield FieldError("clusterIP", f"may not be None for the type {kind}")
-    elif kind == "ExternalName" or not spec.get("externalIPs"):
+            yield FieldError("clusterIP", f"may not be None for the type {service_type}")
+    elif service_type == "ExternalName" or not spec.get("externalIPs"):
         yield from forbidden(spec, "for a Service that has no external address", "externalTrafficPolicy")
-    if spec.get("healthCheckNodePort") and (kind, spec.get("externalTrafficPolicy")) != ("LoadBalancer", "Local"):
+    is_local_balancer = service_type == "LoadBalancer" and spec.get("externalTrafficPolicy") == "Local"
+    if spec.get("healthCheckNodePort") and not is_local_balancer:
         yield FieldError("healthCheckNodePort", "needs the type LoadBalancer and the externalTrafficPolicy Local")
     if spec.get("sessionAffinity") == "ClientIP":
         timeout_s = spec.get("sessionAffinityConfig", EMPTY).get("clientIP", EMPTY).get("timeoutSeconds")
@@ -290,7 +294,7 @@ def _service(spec: Part) -> Errors:
     for index, port in enumerate(ports):
         if len(ports) > 1 and not port.get("name"):
             yield missing(f"ports[{index}].name", "each of several ports needs a name")
-        if kind == "ClusterIP" and port.get("nodePort"):
+        if service_type == "ClusterIP" and port.get("nodePort"):
             yield FieldError(f"ports[{index}].nodePort", "may not be set for the type ClusterIP", incomplete=True)
     if len(ports) > 1:
         yield from unique(spec, "ports", "name")

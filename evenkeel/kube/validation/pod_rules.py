@@ -33,9 +33,10 @@ _APPARMOR_PREFIX = "container.apparmor.security.beta.kubernetes.io/"
 
 
 def references(spec: Part, path: str, claims: Collection[str] | None = None) -> Errors:
-    """Yield the errors in the pod spec at `path` that depend on its owner.
+    """Yield the errors in the pod spec at `path` that depend on its owner, such as a mount of an unknown volume.
 
-    A StatefulSet passes the names of its `claims`. It adds those volumes, and replaces the host name and subdomain.
+    `claims` has the names of a StatefulSet's volume claim templates, and is None for any other owner. A StatefulSet
+    adds those volumes to its pods. It also replaces their host name and subdomain, so these are not checked.
     """
     volumes = {volume.get("name") for volume in spec.get("volumes", ())}.union(claims or ())
     for container_path, container in _containers(spec):
@@ -44,8 +45,9 @@ def references(spec: Part, path: str, claims: Collection[str] | None = None) -> 
                 if (name := mount.get("name")) and name not in volumes:
                     name_path = f"{path}.{container_path}.{field}[{index}].name"
                     yield FieldError(name_path, "is not a volume of the pod", name, incomplete=True)
-    for field in ("hostname", "subdomain") if claims is None else ():
-        yield from checked(f"{path}.{field}", spec.get(field) or None, formats.dns_label)
+    if claims is None:
+        for field in ("hostname", "subdomain"):
+            yield from checked(f"{path}.{field}", spec.get(field) or None, formats.dns_label)
     if spec.get("ephemeralContainers"):
         yield FieldError(f"{path}.ephemeralContainers", "can only be added to a running pod")
 
@@ -164,6 +166,11 @@ def _container(container: Part) -> Errors:
 
 
 def _resources(resources: Part) -> Errors:
+    """Yield the errors in the `requests` and `limits` of a container or pod.
+
+    A request may not exceed its limit. Huge pages and extended resources, such as `nvidia.com/gpu`, cannot be
+    overcommitted or divided, so their request must equal the limit, which must be a whole number of pages or units.
+    """
     limits = resources.get("limits", EMPTY)
     for name, request in resources.get("requests", EMPTY).items():
         limit = limits.get(name)
@@ -176,11 +183,11 @@ def _resources(resources: Part) -> Errors:
         if _is_extended(name) and quantity(limit).denominator != 1:
             yield FieldError(f"limits.{name}", "must be a whole number", limit)
         page_size = name.removeprefix("hugepages-")
-        if (
-            page_size != name
-            and not (formats.quantity(page_size) or formats.positive_amount(page_size))
-            and quantity(limit) % quantity(page_size)
-        ):
+        # The checks in `formats` return an error message, which is empty for a valid value.
+        has_valid_page_size = name.startswith("hugepages-") and not (
+            formats.quantity(page_size) or formats.positive_amount(page_size)
+        )
+        if has_valid_page_size and quantity(limit) % quantity(page_size) != 0:
             yield FieldError(f"limits.{name}", "must be a multiple of the page size", limit)
 
 

@@ -34,11 +34,16 @@ class Shape:
     python_types: tuple[type, ...]
     description: str
     zero: object = None  # what null means in a list or map
-    decodes: Check | None = None  # a value that fails this is as unusable as one of a wrong type
+    decode_error: Check | None = None  # returns why a value of the right type still cannot be decoded, or ""
     checks: tuple[Check, ...] = ()  # for a map, these apply to the keys
     item: Shape | None = None
     type_name: str = ""
     validated: bool = True  # see `fields.ONLY_DECODED`
+
+    @property
+    def is_string(self) -> bool:
+        """Whether the value can only be a string, as base64 data and timestamps are, but quantities are not."""
+        return self.python_types == (str,)
 
 
 @dataclass(frozen=True, slots=True)

@@ -66,6 +66,8 @@ def misspelling(version: str, kind: str) -> FieldError | None:
         if similar := get_close_matches(kind.lower(), candidates, 1, _SIMILARITY):
             return FieldError("kind", f"is not a kind of {version}: did you mean {by_lower_case[similar[0]]}?", kind)
         return None if _KIND_NAME.fullmatch(kind) else FieldError("kind", f"is not a kind of {version}", kind)
+    # The version is unknown. That is a mistake only if the kind is built in, and the group is neither a built-in one
+    # nor a valid name for a group of custom resources.
     group = version.rpartition("/")[0]
     known_groups = {*_FORMER_GROUPS, *(api_version.rpartition("/")[0] for api_version in _kinds_by_version())}
     is_custom = "." in group and group == group.strip().lower() and "/" not in group

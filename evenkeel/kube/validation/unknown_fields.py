@@ -35,7 +35,8 @@ _FOREIGN_NAMES = {
 def correction(field: str, enclosing: Sequence[str], types: Mapping[str, Mapping[str, str]]) -> str:
     """Return what was probably meant by an unknown field, or an empty string if nothing suggests a mistake.
 
-    `enclosing` names the types around the field, from the innermost outwards.
+    `enclosing` names the types around the field, from the innermost outwards, and `types` has the fields of each
+    type in the schema. The first guess that fits wins: a misspelt name comes before a field in the wrong place.
     """
     known = types[enclosing[0]]
     word = field.lower().replace("_", "").replace("-", "")
@@ -60,10 +61,12 @@ def correction(field: str, enclosing: Sequence[str], types: Mapping[str, Mapping
     if any(field in types[name] for name in enclosing[1:]):
         return "it belongs further out"
     children = _nested(known, types)
-    for path, fields in (
-        *children,
-        *((f"{a}.{b}", inner) for a, outer in children for b, inner in _nested(outer, types)),
-    ):
+    grandchildren = [
+        (f"{child}.{grandchild}", grandchild_fields)
+        for child, child_fields in children
+        for grandchild, grandchild_fields in _nested(child_fields, types)
+    ]
+    for path, fields in (*children, *grandchildren):
         if field in fields:
             return f"it belongs further in, such as under {path}"
     return ""

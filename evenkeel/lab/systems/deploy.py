@@ -36,6 +36,9 @@ def system_access(lab: Lab) -> SystemAccess:
 def add(lab: Lab, system: Component, progress: Progress) -> None:
     """Deploy the system, or update it to its manifest, and return when it is ready.
 
+    If the system has an operator, its custom resources (the operands) are applied once the operator runs. Each step
+    that goes through `wait_for` is retried until it succeeds or times out.
+
     Raises:
         ClusterError: An image cannot be built, or the system is not ready in time.
     """
@@ -58,10 +61,10 @@ def add(lab: Lab, system: Component, progress: Progress) -> None:
     if operands := system.operands():
         apply = partial(_kubectl, lab, _APPLY, operands)
         readiness.wait_for(f"the operator to admit {system.title}", apply, _SETUP_TIMEOUT_S)
-        wait = partial(
+        wait_for_operands = partial(
             _kubectl, lab, ("wait", f"--for=condition={system.operand_condition}", "--timeout=20s"), operands
         )
-        readiness.wait_for(system.title, wait, _READY_TIMEOUT_S)
+        readiness.wait_for(system.title, wait_for_operands, _READY_TIMEOUT_S)
     if system.post_deploy:
         set_up = system.post_deploy
         readiness.wait_for(f"{system.title} to settle", lambda: set_up(access), _SETUP_TIMEOUT_S)

@@ -130,22 +130,29 @@ def _mentions_in_line(line: str, parent_keys: list[str], services: ServiceDirect
 
 
 def _evaluate(host: str, before: str, after: str, parent_keys: list[str]) -> Mention | None:
-    """Return the mention of `host` between two texts, or None if it is a user, scheme, path, variable or mere word."""
-    if _USER_INFO_END.match(after) or before.endswith(("$", "${", "$(")) or " #" in f" {before}":
+    """Return the mention of `host` between two texts, or None if it is a user, scheme, path, variable or mere word.
+
+    `before` and `after` are the text around the host in its line, and `parent_keys` are the keys that enclose the line.
+    The host is certainly an address in the four cases that are marked below. Otherwise it counts only if a port
+    follows.
+    """
+    is_variable = before.endswith(("$", "${", "$("))
+    is_in_comment = " #" in f" {before}"
+    if _USER_INFO_END.match(after) or is_variable or is_in_comment:
         return None
     url_start = _URL_START.search(before) if "//" in before or before.endswith("(") else None
     if url_start is None and before.endswith("/"):
-        return None
+        return None  # a segment of a path
     key, value_start = _nearest_key(before[: url_start.start()] if url_start else before)
     keys = [*parent_keys, key] if key else parent_keys
     port = _PORT.match(after)
     is_list_item = _LIST_START.fullmatch(before, value_start) is not None
     is_whole_value = is_list_item and _VALUE_END.match(after) is not None
     certain = (
-        url_start is not None
-        or "svc" in host.split(".", 4)[2:4]  # in any cluster domain
-        or (is_whole_value and bool(keys) and is_address_key(keys[-1]))
-        or (before.endswith("@") and ":" in before)
+        url_start is not None  # http://db
+        or "svc" in host.split(".", 4)[2:4]  # db.shop.svc, in any cluster domain
+        or (is_whole_value and bool(keys) and is_address_key(keys[-1]))  # DB_HOST=db
+        or (before.endswith("@") and ":" in before)  # user:password@db
     )
     if not certain and port is None:
         return None

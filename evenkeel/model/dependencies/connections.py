@@ -38,18 +38,27 @@ def read_call(
     service: Service,
     ports: PortSettings,
 ) -> Call:
-    """Return how the container connects to the Service that a setting names."""
+    """Return how the container connects to the Service that a setting names. `mention` is that name in the setting.
+
+    The port is the one after the host, or else that of a sibling variable (`DB_PORT` for `DB_HOST`), or else the
+    default of the URL's scheme. It is 0 if none of these applies, and `OTHER_PORT` if the Service is not known to have
+    it.
+    """
     if mention.host in inventory.services.ingress_by_host or setting.field.startswith("annotation "):
         return Call(setting.field)  # a proxy makes the connection
-    known = {number for service_port in service.spec.ports or () for number in (service_port.port, service_port.target)}
-    if service.headless:
+    known_ports = {
+        number for service_port in service.spec.ports or () for number in (service_port.port, service_port.target)
+    }
+    if service.headless:  # its clients connect directly to the pods, on any of their ports
         containers = (
             server_container
             for server in inventory.behind(service)
             for server_container in server.spec.running_containers
         )
-        known.update(port.container_port for server_container in containers for port in server_container.ports or ())
-    if mention.has_colon or (mention.port in known and not mention.scheme):
+        known_ports.update(
+            port.container_port for server_container in containers for port in server_container.ports or ()
+        )
+    if mention.has_colon or (mention.port in known_ports and not mention.scheme):
         port = mention.port
     else:
         # In a file, the host of a URL may be the name of an upstream, which has its own port.
@@ -57,7 +66,7 @@ def read_call(
         port = ports.get(key_words(setting.key)[:-1], default)
     return Call(
         setting.field,
-        port if not port or port in known else OTHER_PORT,
+        port if not port or port in known_ports else OTHER_PORT,
         certain=mention.has_colon and mention.certain and not (setting.file or setting.config_map),
         cluster_name=mention.host not in inventory.services.by_address and _is_looked_up(component, container, mention),
         multiplexed=mention.scheme in MULTIPLEXED,

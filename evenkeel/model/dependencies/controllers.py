@@ -116,12 +116,18 @@ class Controllers:
         return self.proxies(known, identified=False)
 
     def _of_named_class(self, name: str) -> Proxies | None:
+        """Return the proxies (the ingress controller's pods) that serve the IngressClass with this name, or None.
+
+        The best match is a proxy whose flags or variables name the class or its controller. The next is a proxy of the
+        right product that names no class at all. The last resort is any possible proxy of the same Helm release as the
+        class. The result is empty, but not None, for a class that needs no pods, such as that of a cloud load balancer.
+        """
         ingress_class = self._snapshot.get_object(IngressClass, "", name)
         controller = ingress_class.spec.controller if ingress_class is not None else ""
-        candidates = self._of_controller(controller or name)
-        if not candidates and _WITHOUT_PROXY_PODS.search(controller or name):
+        product_proxies = self._of_controller(controller or name)
+        if not product_proxies and _WITHOUT_PROXY_PODS.search(controller or name):
             return Proxies()
-        searched = candidates or self._possible_proxies
+        searched = product_proxies or self._possible_proxies
         # Several installations of one product may share a controller name, so the class name is the better sign.
         for value in (name, controller):
             if configured := [
@@ -129,13 +135,19 @@ class Controllers:
             ]:
                 return self.proxies(_same_release(configured, ingress_class) or configured, identified=True)
         unassigned = [
-            candidate for candidate in candidates if not self._snapshot.derive(_configured_classes, candidate)
+            candidate for candidate in product_proxies if not self._snapshot.derive(_configured_classes, candidate)
         ]
         if unassigned:
             return self.proxies(_same_release(unassigned, ingress_class) or unassigned, identified=bool(controller))
         return self.proxies(_same_release(self._possible_proxies, ingress_class), identified=False)
 
     def _of_gateway(self, namespace: str, name: str) -> Proxies | None:
+        """Return the proxies that serve a Gateway, or None if they are not found.
+
+        Pods that are labelled for this Gateway come first, then those that Envoy Gateway shares among the Gateways of a
+        class, and last the proxies of the product that the GatewayClass names. The result is empty, but not None, for a
+        class that needs no pods, such as that of a cloud load balancer.
+        """
         inventory = self._inventory
         envoy_labels = {
             "gateway.envoyproxy.io/owning-gateway-name": name,

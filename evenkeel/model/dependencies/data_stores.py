@@ -25,13 +25,17 @@ def _main_product(component: Component) -> Product | None:
 
 
 def without_clients(inventory: Inventory, graph: DependencyGraph) -> Iterator[Gap]:
-    """Yield a gap for each data store that no edge leads to. Its address is probably in a Secret or in an image."""
-    targets = {edge.target for edge in graph.edges} | graph.entry_points
+    """Yield a gap for each data store that has a Service, but no known client inside or outside the cluster.
+
+    Its address is probably in a Secret or in an image, so the graph lacks a dependency. A data store is recognized by
+    its image or by a well-known port.
+    """
+    with_clients = {edge.target for edge in graph.edges} | graph.entry_points
     for component in inventory.components:
-        if not component.serves or component.reference in targets:
+        if not component.serves or component.reference in with_clients:
             continue
         services = inventory.services_of(component)
-        if not services or any(service.reference in targets for service in services):
+        if not services or any(service.reference in with_clients for service in services):
             continue
         ports = (port.port for service in services for port in service.spec.ports or ())
         if _main_product(component) is not None or any(port in PRODUCT_BY_PORT for port in ports):

@@ -66,7 +66,7 @@ def apply(inventory: Inventory, edges: Sequence[Edge], declarations: Iterable[De
     """Return the edges after each declaration has replaced the edges from its source to its target.
 
     A later declaration overrides an earlier one. A declaration whose source is a Service also applies to the workloads
-    behind that Service, and the other way round.
+    behind that Service, and the other way round. A declaration of `none` only removes edges.
     """
     by_ends: dict[tuple[str, str], list[Edge]] = defaultdict(list)
     for edge in edges:
@@ -74,13 +74,15 @@ def apply(inventory: Inventory, edges: Sequence[Edge], declarations: Iterable[De
     for source, target, strength, evidence in declarations:
         components = inventory.behind(source) if isinstance(source, Service) else [source]
         services = [source] if isinstance(source, Service) else inventory.services_of(source)
-        sources = [component.reference for component in components] + [service.reference for service in services]
+        workload_references = [component.reference for component in components]
+        sources = workload_references + [service.reference for service in services]
         removed = [
             edge for reference in sources if reference != target for edge in by_ends.pop((reference, target), ())
         ]
         if strength is None:
             continue
-        declared = [Edge(reference, target, strength, evidence) for reference in sources[: len(components) or None]]
+        # The new edges start at the workloads. They start at a Service only if no workload is behind it.
+        declared = [Edge(reference, target, strength, evidence) for reference in workload_references or sources]
         for edge in _replacements(removed, declared):
             if edge.source != target:
                 by_ends[edge.source, target].append(edge)

@@ -56,19 +56,20 @@ def from_measurements(
         if caller is None or not entry.dependency.startswith("Service "):
             continue
         is_current = entry.workload_digest == workload_digest(caller.spec)
+        is_proven_hard = is_current and entry.strength is Strength.HARD
         if not is_current:
             yield Gap(EXPIRED, entry.caller)
         if inventory.services.by_reference(entry.dependency) is None:
-            if is_current and entry.strength is Strength.HARD:
+            if is_proven_hard:
                 unresolved = Edge(entry.caller, entry.dependency, Strength.HARD, "measured, but it was not found")
                 yield Gap(UNKNOWN_TARGET, entry.dependency, (unresolved,))
             continue
+        # These are the (source, target) pairs under which the dependency may already be known.
         ends = _ends(inventory, caller, entry.dependency)
-        if not (is_current and entry.strength is Strength.HARD):
-            if any(Strength.HARD in strengths[pair] for pair in ends):
-                continue
-            if not is_current and not declared_ends.isdisjoint(ends):
-                continue
+        if not is_proven_hard and any(Strength.HARD in strengths[pair] for pair in ends):
+            continue  # a hard edge is never weakened
+        if not is_current and not declared_ends.isdisjoint(ends):
+            continue  # an expired measurement does not override a declaration
         strength = entry.strength if is_current else Strength.INFERRED
         yield Declaration(caller, entry.dependency, strength, _evidence(entry, is_current=is_current))
 

@@ -16,8 +16,13 @@ def separate_backends(
 ) -> Iterator[Edge]:
     """Yield `edges` and `proxy_routes`, weakened where a proxy would pass an outage from one backend to another.
 
-    Every routed Service needs its ingress controller, so a controller's edges to backends become soft. Any other proxy
-    fails with its backends. But if it has several and one of them calls it, only its clients from outside inherit that.
+    `proxy_routes` are the dependencies of reverse proxies on the backends in their configuration files. `entry_points`
+    are the Services that get requests from outside the cluster.
+
+    Every routed Service depends on its gateway (an ingress or gateway controller). If the gateway in turn depended on
+    its backends, one failed backend would take down all the others, so those edges become soft. Any other proxy fails
+    with its backends. But if it has several and one of them calls it, only its clients from outside the cluster inherit
+    that.
     """
     gateways = find_gateways(inventory, edges)
     for edge in edges:

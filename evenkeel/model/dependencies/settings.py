@@ -136,13 +136,18 @@ def annotation_settings(component: Component) -> Iterator[Setting]:
 
 
 def _mounted_files(snapshot: Snapshot, component: Component, container: Container) -> Iterator[Setting | Gap]:
+    """Yield each ConfigMap entry that the container mounts as a file, and a gap for each ConfigMap that can't be read.
+
+    A volume's `items` select entries and give them paths; without `items`, each entry's path is its key. A mount with a
+    `subPath` gets only the entries at or below that path.
+    """
     volumes = {volume.name: volume for volume in component.spec.volumes or ()}
     for mount in container.volume_mounts or ():
         for reference in _config_maps(volumes.get(mount.name)):
             yield from _config_map_gaps(snapshot, component, reference)
             data = _data(snapshot, component, reference.name)
-            all_keys = [mount.sub_path] if mount.sub_path else islice(data, MAX_CONFIG_MAP_KEYS)
-            keys_by_path = {item.path: item.key for item in reference.items or ()} or {key: key for key in all_keys}
+            default_keys = [mount.sub_path] if mount.sub_path else islice(data, MAX_CONFIG_MAP_KEYS)
+            keys_by_path = {item.path: item.key for item in reference.items or ()} or {key: key for key in default_keys}
             is_whole = not reference.items and not mount.sub_path
             for path, key in keys_by_path.items():
                 if key in data and (not mount.sub_path or f"{path}/".startswith(f"{mount.sub_path}/")):

@@ -102,10 +102,10 @@ def read_timeline(timeline: Timeline, cluster: Cluster, scenario: Scenario, targ
     The estimate starts from the changes to the backend's endpoints. It is then made worse by an overload, lost data or
     a blocked operation, or made unknown if it depends on something that is not modelled. `target` names the disrupted
     pod, node or zone, and is empty for manifests.
+
+    A backend is the set of pods behind a service, and an owner is the object that manages a group of pods.
     """
-    involved: dict[Backend, dict[Owner, None]] = {
-        backend: dict.fromkeys(change.pod.owner for change in changes) for backend, changes in timeline.changes.items()
-    }
+    # These owners' updates start a new pod that opens the data of an old pod which still runs.
     shared_data = {
         owner: data
         for owner in timeline.surged
@@ -113,23 +113,21 @@ def read_timeline(timeline: Timeline, cluster: Cluster, scenario: Scenario, targ
         and owner not in timeline.blocked
         and (data := data_shared_in_surge(owner.workload))
     }
-    for owner in (*timeline.blocked, *timeline.unknown_operators, *timeline.caveats, *shared_data):
-        for backend in dict.fromkeys(backend for pod in owner.pods for backend in pod.backends):
-            involved.setdefault(backend, {})[owner] = None
     impacts = {}
-    for backend, owners in involved.items():
+    for backend, owners in _involved_owners(timeline, shared_data).items():
         # `outage` is for callers inside the cluster. `overall` adds external clients and blocked operations.
         outage = _outage(backend, timeline, cluster, scenario, target) if backend.serving else NO_IMPACT
         overall = outage
         balancer_reacts = backend.node_health_checked and outage is not NO_IMPACT
         if balancer_reacts or _is_dropped_by_proxy(backend, timeline):
             overall = _outage(backend, timeline, cluster, scenario, target, from_outside=True)
-        if backend.pods_for_load > 1:
+        if backend.pods_for_load > 1:  # one pod alone cannot carry the load
             outage = with_overload(outage, backend, timeline, cluster, scenario, target)
             overall = with_overload(overall, backend, timeline, cluster, scenario, target)
-        if backend.pods and backend.pods[0].owner.setbacks:
+        if backend.pods and backend.pods[0].owner.setbacks:  # its new pods may start and still not serve
             outage = with_lost_data(outage, backend, timeline, target)
             overall = with_lost_data(overall, backend, timeline, target)
+        # The backend's `doubt` says how many pods it is known to work without.
         if backend.doubt is not None and _exceeds(backend.doubt, backend, timeline):
             outage = _in_doubt(outage, backend.doubt, target)
             overall = _in_doubt(overall, backend.doubt, target)
@@ -137,13 +135,30 @@ def read_timeline(timeline: Timeline, cluster: Cluster, scenario: Scenario, targ
             overall = _with_shared_data(overall, owner, shared_data[owner], target)
         if timeline.blocked:
             overall = worst_estimate([overall, *_blockages(owners, timeline, cluster, scenario, target)])
+        # An inferred owner is known only from its pods, so its replicas and its update strategy are unknown.
         if scenario.traits.maintenance and (inferred := next((owner for owner in owners if owner.inferred), None)):
             outage = _unless_certain(outage, inferred, target)
             overall = _unless_certain(overall, inferred, target)
+        # Last, an estimate that rests on something unmodelled or unread becomes unknown.
         overall = _earned(overall, owners, timeline, cluster, target)
         if overall is not NO_IMPACT or outage is not NO_IMPACT:
             impacts[backend.key] = Impact(overall, _earned(outage, owners, timeline, cluster, target))
     return impacts
+
+
+def _involved_owners(timeline: Timeline, sharing_data: Iterable[Owner]) -> dict[Backend, dict[Owner, None]]:
+    """Return each backend that needs an estimate, with the owners that involve it as an ordered set.
+
+    An owner is involved if the endpoint of one of its pods changes, if it blocks the operation, if its outcome is not
+    fully modelled, or if it is among those `sharing_data` between old and new pods.
+    """
+    involved: dict[Backend, dict[Owner, None]] = {
+        backend: dict.fromkeys(change.pod.owner for change in changes) for backend, changes in timeline.changes.items()
+    }
+    for owner in (*timeline.blocked, *timeline.unknown_operators, *timeline.caveats, *sharing_data):
+        for backend in dict.fromkeys(backend for pod in owner.pods for backend in pod.backends):
+            involved.setdefault(backend, {})[owner] = None
+    return involved
 
 
 def _is_dropped_by_proxy(backend: Backend, timeline: Timeline) -> bool:
@@ -205,16 +220,18 @@ def _outage(
     # A backend that gets no requests only does background work, which goes on with fewer pods.
     if outage is None or (outage.fraction < 1 and not backend.gets_requests):
         return _leader_failure(backend, timeline, target)
-    trigger = outage.first.trigger
+    trigger = outage.first.trigger  # the event that began the outage
+    is_partial = outage.fraction < 1
     seconds = outage.seconds
-    if outage.fraction < 1 and trigger is Trigger.NODE_FAILED and from_outside and backend.node_health_checked:
+    if is_partial and trigger is Trigger.NODE_FAILED and from_outside and backend.node_health_checked:
         seconds = cluster.timings.load_balancer_detection_s
-    if outage.fraction < 1:
+    if is_partial:
         effect = Effect.PART
     elif isinf(seconds):
         effect = Effect.STUCK
     else:
         effect = Effect.OUT
+    # A `possible` outage may or may not happen.
     possible = (
         (effect is Effect.PART and trigger is Trigger.PROXY_EXITED)  # it depends on how the application reacts
         or trigger is Trigger.NOT_LISTENING  # the process may listen before the first request arrives
@@ -222,13 +239,15 @@ def _outage(
         or (isinf(seconds) and backend.serving > 0 and _may_be_avoided(outage.first.pod.owner, timeline, cluster))
     )
     all_causes = diagnosis.outage_causes(outage._replace(seconds=seconds), backend, timeline, cluster, scenario)
+    # The only pod comes back on another node, but without the data that it kept on the old one.
     if effect is Effect.OUT and (cause := diagnosis.data_left_behind(outage, backend, timeline)):
         return Estimate(Effect.STUCK, INDEFINITE_S, 1.0, target, [*all_causes[:1], cause], possible=True)
     estimate = Estimate(effect, seconds, outage.fraction, target, all_causes, possible)
+    # Unless a failover ends it, this outage lasts until a new pod has started, and that time is only assumed.
     if effect is Effect.OUT and trigger is Trigger.UPDATED and outage.first.pod.lifecycle.startup_is_assumed:
         estimate = replace(estimate, assumes_startup=Trigger.FAILOVER not in outage.triggers)
     estimate = local_routing.as_seen_by_callers(estimate, backend, changes, scenario)
-    if effect is not Effect.PART or (backend.election is None and seconds > NEGLIGIBLE_OUTAGE_S):
+    if not is_partial or (backend.election is None and seconds > NEGLIGIBLE_OUTAGE_S):
         return estimate
     # The outage is partial, and it is either negligible or may be outweighed by the loss of a leader.
     partial_outage = estimate if seconds > NEGLIGIBLE_OUTAGE_S else NO_IMPACT
@@ -294,8 +313,9 @@ def _may_be_avoided(owner: Owner, timeline: Timeline, cluster: Cluster) -> bool:
 def _earned(estimate: Estimate, owners: Iterable[Owner], timeline: Timeline, cluster: Cluster, target: str) -> Estimate:
     """Return the estimate if the simulation can support it, and otherwise an unknown estimate with the reason.
 
-    An estimate is not supported if it depends on something about the `owners` that was not modelled or not read, such
-    as an operator's reaction, the admission of a new pod, or the real nodes.
+    An estimate is not supported if it depends on something about the `owners` (the objects that manage the pods) that
+    was not modelled or not read, such as an operator's reaction, the admission of a new pod, or the real nodes. Most of
+    these undermine only two claims: that there is no impact, and that a new pod fits on no node.
     """
     for owner in owners:
         if owner.workload is not None and (doubt := owner.workload.replicas_doubt):
@@ -314,13 +334,13 @@ def _earned(estimate: Estimate, owners: Iterable[Owner], timeline: Timeline, clu
             reason = _unmodelled(owner)
         elif estimate is NO_IMPACT and owner in timeline.caveats:
             reason = Reason(ReasonCode.NOT_MODELLED, timeline.caveats[owner])
-        elif estimate is NO_IMPACT and owner in timeline.awaited:
+        elif estimate is NO_IMPACT and owner in timeline.awaited:  # it relied on a new pod being admitted
             reason = cluster.unknown_admission
         elif estimate.effect is Effect.STUCK and _is_unschedulable(owner, timeline):
             if len(cluster.state.nodes) == 1 and cluster.unknown_nodes and not estimate.blocked:
                 return replace(estimate, possible=True)  # no other node is known on which it could recover
             reason = cluster.unknown_nodes
-        if reason:
+        if reason:  # the cluster's `unknown_admission` and `unknown_nodes` give none if those things are known
             return Estimate(Effect.UNKNOWN, 0, estimate.failed_fraction, target, reason=reason)
     return estimate
 

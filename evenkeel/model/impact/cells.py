@@ -73,6 +73,7 @@ class CellBuilder:
         if worst.effect is Effect.OK:
             problem = self._unread(scenario, namespace)
             return self.unknown(scenario, objective, Reason(ReasonCode.UNREADABLE, problem)) if problem else ok_cell
+        # An estimate with a `chain` of services is inherited from a dependency.
         own = worst_estimate(estimate for estimate in estimates if not estimate.chain) if worst.chain else NO_IMPACT
         impact = _target_impact(worst)
         causes = [*worst.causes, *(cause for cause in own.causes if cause not in worst.causes)]
@@ -100,18 +101,19 @@ class CellBuilder:
         `by_target`. It never turns a cell that exceeds its limit into one that does not. If the cell shows the outage
         of a dependency, a race in the service's own termination is added as a further cause.
         """
-        targets = dict(cell.by_target or {})
+        impact_by_target = dict(cell.by_target or {})
         for name, target_doubt in by_target.items():
-            if name not in targets or _is_milder(targets[name], target_doubt):
-                targets[name] = _target_impact(target_doubt)
+            if name not in impact_by_target or _is_milder(impact_by_target[name], target_doubt):
+                impact_by_target[name] = _target_impact(target_doubt)
         if _is_milder(cell, doubt):
-            doubted = self.worst_of(cell.scenario, objective, "", [doubt])
-            if doubted.exceeds_limit or not cell.exceeds_limit:
-                kept = [cause for cause in cell.causes if cause not in doubted.causes]
-                return replace(doubted, causes=[*doubted.causes, *kept], by_target=targets or None)
+            doubt_cell = self.worst_of(cell.scenario, objective, "", [doubt])
+            if doubt_cell.exceeds_limit or not cell.exceeds_limit:
+                other_causes = [cause for cause in cell.causes if cause not in doubt_cell.causes]
+                causes = [*doubt_cell.causes, *other_causes]
+                return replace(doubt_cell, causes=causes, by_target=impact_by_target or None)
         if cell.chain and (races := [cause for cause in doubt.causes if cause.code in TERMINATION_RACES]):
             cell = replace(cell, causes=[*cell.causes, *(cause for cause in races if cause not in cell.causes)])
-        return replace(cell, by_target=targets) if cell.by_target else cell
+        return replace(cell, by_target=impact_by_target) if cell.by_target else cell
 
     def _worst(self, estimates: Sequence[Estimate], ok_cell: Cell, objective: str) -> Estimate:
         """Return the estimate that the cell shows.
@@ -140,12 +142,13 @@ class CellBuilder:
 
         Such a cell gets no limit. The result is false if the policy sets a limit of its own that could apply.
         """
-        elections = [estimate for estimate in estimates if estimate.system]
+        elections = [estimate for estimate in estimates if estimate.system]  # `system` is a product with a leader
         if self._tier.max_outage is not None or not elections:
             return False
         objectives = [(fault_of(ok_cell.scenario), objective)]
         objectives += [(fault, election.system) for fault in LEADER_FAULTS.values() for election in elections]
-        if not all(self._profile.budget_by_default(fault, target) for fault, target in objectives):
+        policy_sets_limit = not all(self._profile.budget_by_default(fault, target) for fault, target in objectives)
+        if policy_sets_limit:
             return False
         limits = ((estimate, self._limit_s(estimate, ok_cell, objective)) for estimate in estimates)
         too_long = [estimate for estimate, limit_s in limits if limit_s is not None and estimate.duration_s > limit_s]
@@ -168,12 +171,12 @@ class CellBuilder:
             return None  # how soon a dead pod stops getting requests is not up to a manifest
         if estimate.chain and estimate.system:  # a failover that the policy accepts is also accepted for its callers
             limit_s = max(limit_s, self._ok_cell(ok_cell.scenario, estimate.system).allowed_s or 0)
-        is_default = bool(self._profile.budget_by_default(fault_of(ok_cell.scenario), objective))
-        if is_default and estimate.assumes_startup and not estimate.possible and estimate.duration_s <= limit_s:
+        is_default_limit = bool(self._profile.budget_by_default(fault_of(ok_cell.scenario), objective))
+        if is_default_limit and estimate.assumes_startup and not estimate.possible and estimate.duration_s <= limit_s:
             # Every rollout causes this outage, and it is within the limit only because of an assumed startup time.
             return 0
-        if _is_beyond_manifests(estimate) and is_default and estimate.duration_s > limit_s:
-            return None
+        if _is_beyond_manifests(estimate) and is_default_limit and estimate.duration_s > limit_s:
+            return None  # no change to a workload could meet the limit, and the policy did not ask for it
         return limit_s
 
     def _new_ok_cell(self, scenario: Scenario, objective: str) -> Cell:

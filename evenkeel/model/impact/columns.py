@@ -69,32 +69,37 @@ class Columns:
         return column
 
     def _simulate(self, scenario: Scenario) -> Column | None:
-        """Simulate every disruption of the scenario and return the column, or None if the scenario does not apply."""
-        model = SCENARIOS.get(scenario)
-        if model is None:
+        """Simulate every disruption of the scenario and return the column, or None if the scenario does not apply.
+
+        A disruption is one case of the scenario, such as the failure of one particular node. For manifests, the
+        disruptions of all placements are merged into one worst case. For a real cluster that is not too large, the
+        column also keeps the result for each node or zone.
+        """
+        scenario_model = SCENARIOS.get(scenario)
+        if scenario_model is None:
             return None
         cluster = self._clusters[0]
         try:
-            disruptions = [list(model.disruptions(placement)) for placement in self._clusters]
+            by_placement = [list(scenario_model.disruptions(placement)) for placement in self._clusters]
         except NotApplicable:
             return None
         except Unreadable as error:
             return Column(unknown=error.reason)
-        if model.evicts and cluster.unknown_budgets:
+        if scenario_model.evicts and cluster.unknown_budgets:
             return Column(unknown=cluster.unknown_budgets)
         if cluster.from_manifests:
-            impacts = [self._over_placements(disruptions, scenario)]
-            return self._column(impacts, [self._races.of(disruption, "") for disruption in disruptions[0]])
-        impacts = self._assess(cluster, disruptions[0], scenario)
-        races = list(map(self._races_unless_blocked, disruptions[0], impacts))
+            impacts = [self._over_placements(by_placement, scenario)]
+            return self._column(impacts, [self._races.of(disruption, "") for disruption in by_placement[0]])
+        impacts = self._assess(cluster, by_placement[0], scenario)
+        races = list(map(self._races_unless_blocked, by_placement[0], impacts))
         column = self._column(impacts, races)
-        if model.cluster_wide and len(cluster.state.nodes) <= MAX_NODES_WITH_TARGETS:
+        if scenario_model.cluster_wide and len(cluster.state.nodes) <= MAX_NODES_WITH_TARGETS:
             column.by_target = defaultdict(dict)
-            for disruption, impact, race in zip(disruptions[0], impacts, races, strict=True):
-                single = self._column([impact], [race]) if disruption.target else Column()
-                for key, estimates in single.candidates.items():
+            for disruption, impact, race in zip(by_placement[0], impacts, races, strict=True):
+                target_column = self._column([impact], [race]) if disruption.target else Column()
+                for key, estimates in target_column.candidates.items():
                     column.by_target[key][disruption.target] = worst_estimate(estimates)
-                for key, doubt in single.doubts.items():
+                for key, doubt in target_column.doubts.items():
                     column.doubts_by_target[key][disruption.target] = doubt
         return column
 
@@ -144,7 +149,9 @@ class Columns:
     def _column(self, impacts: Sequence[Mapping[str, Impact]], races: Sequence[Mapping[str, Estimate]]) -> Column:
         """Return a column with each backend's own estimates and the outages that it inherits from its dependencies.
 
-        The items of `impacts` and `races` each describe a disruption, by the keys of the backends.
+        The items of `impacts` and `races` each describe a disruption, by the keys of the backends. A race is a
+        possible outage in which a terminating pod stops serving before its clients have stopped using it. Races become
+        the column's `doubts`, as do outages that open connections prolong.
         """
         column = Column()
         outages: dict[str, list[Estimate]] = defaultdict(list)
@@ -165,9 +172,10 @@ class Columns:
                 together = {key: impact.outage for key, impact in impact_by_key.items()}
                 for key, estimate in self._graph.compound(together).items():
                     column.candidates[key].append(estimate)
-        own = _longest(pair for race_by_key in races for pair in race_by_key.items())
-        passed_on = {key: estimates[0] for key, estimates in self._graph.propagate(own).items()}
-        column.doubts = passed_on | own | _longest(self._connections.prolong(column.candidates))
+        own_races = _longest(pair for race_by_key in races for pair in race_by_key.items())
+        inherited_races = {key: estimates[0] for key, estimates in self._graph.propagate(own_races).items()}
+        prolonged = _longest(self._connections.prolong(column.candidates))
+        column.doubts = inherited_races | own_races | prolonged
         return column
 
 

@@ -23,6 +23,9 @@ MIN_FAULT_TOLERANT_MEMBERS = 3
 def estimate_api(scenario: Scenario, snapshot: Snapshot, profile: Profile) -> Estimate:
     """Return the impact of `scenario` on API writes, which need a majority of the etcd members.
 
+    A domain is the node or zone that fails, and the result is that of the worst domain. Writes stop until someone
+    intervenes if it has all API servers or etcd loses its majority, and otherwise for one leader election of etcd.
+
     Raises:
         NotApplicable: A provider manages the control plane, or the scenario does not affect it.
         Unreadable: The control plane is not visible, or the answer depends on an external etcd.

@@ -35,16 +35,15 @@ def measure_coverage(
     The gaps are those of the snapshot and one for each of the `problems`. `selects` is called with the reference of a
     workload that has no row, and returns whether to count it. By default, every workload is counted.
     """
-    services = [row for row in matrix.rows if not row.shared]
-    workloads = set(filter(selects, _workload_references(snapshot, profile))) | {
-        name for row in services for name in row.workloads
-    }
-    unknown = {name for row in services if _is_unknown(row) for name in row.workloads}
+    service_rows = [row for row in matrix.rows if not row.shared]  # not the API, the controllers or DNS
+    with_rows = {name for row in service_rows for name in row.workloads}
+    workloads = set(filter(selects, _workload_references(snapshot, profile))) | with_rows
+    unknown = {name for row in service_rows if _is_unknown(row) for name in row.workloads}
     gaps = [replace(gap, file=relative_path(gap.file)) for gap in snapshot.gaps]
-    listed = {(gap.file, gap.line) for gap in gaps if gap.invalid}
-    gaps += [_problem_gap(problem) for problem in problems if (problem.file, problem.line) not in listed]
+    reported_locations = {(gap.file, gap.line) for gap in gaps if gap.invalid}
+    gaps += [_problem_gap(problem) for problem in problems if (problem.file, problem.line) not in reported_locations]
     return Coverage(
-        workloads=len(workloads) or len(services),
+        workloads=len(workloads) or len(service_rows),
         unknown_workloads=len(workloads if matrix.estimate_failed else unknown),
         scaled_to_zero=_count_scaled_to_zero(snapshot, profile, selects),
         chart_defaults=len(workloads & snapshot.chart_defaults),
@@ -54,10 +53,13 @@ def measure_coverage(
 
 
 def with_gap_rows(matrix: Matrix, gaps: Sequence[CoverageGap]) -> Matrix:
-    """Return the matrix with one more row for each name among the gaps."""
+    """Return the matrix with a row of unknown cells for each gap, a part of the input that was not evaluated.
+
+    Gaps with the same name share one row, which shows the reason of the first.
+    """
     scenarios = {cell.scenario for row in matrix.rows for cell in row.cells} or set(_DEFAULT_SCENARIOS)
     columns = [scenario for scenario in Scenario if scenario in scenarios]
-    rows: dict[str, Row] = {}
+    gap_rows: dict[str, Row] = {}
     for gap in gaps:
         cells = [
             Cell(
@@ -69,10 +71,10 @@ def with_gap_rows(matrix: Matrix, gaps: Sequence[CoverageGap]) -> Matrix:
             for scenario in columns
         ]
         row = Row(name=gap.name, backend_summary="not evaluated", probed_as="", gap=True, cells=cells)
-        rows.setdefault(gap.name, row)
+        gap_rows.setdefault(gap.name, row)
     # A custom resource that installs something may have both a gap and a row of unknown cells. The gap explains more.
-    evaluated = [row for row in matrix.rows if not (_is_unknown(row) and rows.keys() & set(row.workloads))]
-    return replace(matrix, rows=[*evaluated, *rows.values()])
+    evaluated = [row for row in matrix.rows if not (_is_unknown(row) and gap_rows.keys() & set(row.workloads))]
+    return replace(matrix, rows=[*evaluated, *gap_rows.values()])
 
 
 def _workload_references(snapshot: Snapshot, profile: Profile) -> set[str]:

@@ -46,16 +46,18 @@ def outage_causes(
     too few pods were left.
     """
     owner = outage.first.pod.owner
-    trigger = outage.first.trigger
-    obstacle = timeline.obstacles.get(owner)
+    trigger = outage.first.trigger  # the event that began the outage
+    is_partial = outage.fraction < 1
+    never_ends = outage.seconds == float("inf")
+    obstacle = timeline.obstacles.get(owner)  # the last thing that held up one of the owner's pods
     delays = [obstacle_cause(obstacle, scenario)] if obstacle is not None else []
-    if obstacle is not None and obstacle.setback is not None and outage.seconds == float("inf"):
-        return delays
-    if trigger is Trigger.STILL_REGISTERED and scenario is Scenario.POD and outage.fraction < 1:
+    if obstacle is not None and obstacle.setback is not None and never_ends:
+        return delays  # the new pods start, but never serve
+    if trigger is Trigger.STILL_REGISTERED and scenario is Scenario.POD and is_partial:
         return [traffic.killed_while_registered(outage.seconds)]
-    if trigger in _TRAFFIC_PATH_CAUSES and (outage.fraction < 1 or trigger is Trigger.NOT_LISTENING):
+    if trigger in _TRAFFIC_PATH_CAUSES and (is_partial or trigger is Trigger.NOT_LISTENING):
         return [_TRAFFIC_PATH_CAUSES[trigger](owner)]
-    if outage.fraction < 1:
+    if is_partial:
         if backend.subset_of and backend.needs_pod_per_node and trigger is not Trigger.NODE_FAILED:
             return [traffic.node_agent_restarts(owner)]
         if trigger is not Trigger.NODE_FAILED:
@@ -64,17 +66,17 @@ def outage_causes(
         return delays if control_plane_down else [traffic.slow_node_failure_detection(outage.seconds, cluster.managed)]
     if owner in timeline.preemptors:
         return [replacement.preempted(owner, timeline.preemptors[owner]), *delays]
-    if Trigger.FAILOVER in outage.triggers and outage.seconds != float("inf"):
+    if Trigger.FAILOVER in outage.triggers and not never_ends:
         return [leaders.failover(owner, outage.seconds)]
     if registers_late(backend, timeline) and (backend.serving > 1 or scenario is Scenario.ROLLOUT):
         return [traffic.no_readiness_gate(owner)]
     shortage = _redundancy_cause(outage, backend, cluster, scenario)
     if owner in timeline.abandoned and backend.serving > 1:
         return [evictions.never_evicted(owner), *delays]
-    if (forced := timeline.forced.get(owner)) is not None:
+    if (forced := timeline.forced.get(owner)) is not None:  # a drain's deadline overruled a refused eviction
         overruled = blockage_causes(forced, timeline, scenario)
         return overruled if backend.serving > 1 else [shortage, *overruled]
-    if outage.seconds == float("inf") and trigger is not Trigger.NODE_FAILED:
+    if never_ends and trigger is not Trigger.NODE_FAILED:
         return [*delays, shortage]
     return [shortage, *delays]
 
@@ -105,13 +107,13 @@ def _redundancy_cause(outage: SimulatedOutage, backend: Backend, cluster: Cluste
     """Return the cause that explains why too few pods were left to serve. The most specific cause that fits wins."""
     pod = outage.first.pod
     owner = pod.owner
-    if backend.subset_name == pod.name:
+    if backend.subset_name == pod.name:  # the backend stands for the clients that address only this pod
         return redundancy.addressed_by_pod_name(owner, pod.name)
     if scenario is Scenario.SPOT:
         return redundancy.on_spot_nodes(owner)
     if scenario is Scenario.ROLLOUT and backend.selects_revision:
         return rollouts.selects_one_revision(backend.key)
-    if len(backend.pods) == 1 and len(owner.pods) > 1:
+    if len(backend.pods) == 1 and len(owner.pods) > 1:  # the Service selects one of several pods
         if _is_promoted_by_operator(pod):
             return leaders.primary_restarted(owner) if scenario is Scenario.ROLLOUT else leaders.no_promotion(owner)
         return redundancy.selects_one_pod(backend.key, owner)
@@ -169,12 +171,14 @@ def blockage_causes(obstacle: Obstacle, timeline: Timeline, scenario: Scenario) 
     runs into a provider's deadline, that is the last cause.
     """
     causes = [obstacle_cause(obstacle, scenario)]
-    holdup = timeline.obstacles.get(obstacle.pod.owner)
-    if obstacle.kind is ObstacleKind.BUDGET and obstacle.budget and not obstacle.budget.problem and holdup:
-        causes.insert(0, obstacle_cause(holdup, scenario))
-    elif obstacle.deadline and (budget := obstacle.budget) and obstacle.kind is ObstacleKind.BUDGET:
-        allows_one = budget.healthy > budget.desired_healthy and not (budget.problem or budget.problem_at_minimum)
-        causes = [evictions.slow_replacement(obstacle.pod.owner)] if allows_one else causes
+    if obstacle.kind is ObstacleKind.BUDGET and (budget := obstacle.budget):
+        replacement_obstacle = timeline.obstacles.get(obstacle.pod.owner)
+        if replacement_obstacle and not budget.problem:  # a budget with a `problem` never allows an eviction
+            causes.insert(0, obstacle_cause(replacement_obstacle, scenario))
+        elif obstacle.deadline:
+            allows_one = budget.healthy > budget.desired_healthy and not (budget.problem or budget.problem_at_minimum)
+            if allows_one:  # the budget is sound, but the new pod takes longer than the drain may
+                causes = [evictions.slow_replacement(obstacle.pod.owner)]
     if obstacle.deadline is not None:
         causes.append(evictions.drain_deadline(obstacle.pod.owner, obstacle.deadline))
     return causes

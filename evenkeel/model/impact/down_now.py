@@ -27,6 +27,12 @@ class CurrentState:
     """
 
     def __init__(self, paths: Paths, cluster: Cluster) -> None:
+        """Judge each backend by the requests that it receives and by those that it sends.
+
+        `paths` has traces of the requests to each Service for which something is broken. A trace lists the breaks that
+        a request meets, such as a NetworkPolicy that denies it. A backend that is down also takes down those that need
+        it.
+        """
         self.down: dict[str, tuple[str, Cause]] = {}
         self.impaired: dict[str, str] = {}
         self.doubts: dict[str, Reason] = {}
@@ -39,14 +45,14 @@ class CurrentState:
         self.without_pods += paths.missing
         if not paths.traces and not paths.workloads:
             return
-        calls: dict[str, list[Trace]] = defaultdict(list)
+        broken_calls_by_caller: dict[str, list[Trace]] = defaultdict(list)
         for trace in (trace for traces in paths.traces.values() for trace in traces if trace.breaks):
             if trace.request.origin is Origin.CALLER:
-                calls[trace.request.clients[0].reference].append(trace)
+                broken_calls_by_caller[trace.request.clients[0].reference].append(trace)
         for backend in cluster.backends:
             self._judge_as_server(backend, paths)
             for workload in backend.workloads:
-                for trace in calls.get(workload.reference, ()):
+                for trace in broken_calls_by_caller.get(workload.reference, ()):
                     self._judge_as_caller(backend, trace)
                 for found in paths.workloads.get(workload.reference, ()):
                     self._doubt(backend, found)
@@ -72,10 +78,16 @@ class CurrentState:
         return replace(row, impaired=self.impaired[backend.key]) if backend.key in self.impaired else row
 
     def _judge_as_server(self, backend: Backend, paths: Paths) -> None:
-        """Record whether requests to the backend all fail (`down`), may fail (`doubts`) or partly fail (`impaired`)."""
+        """Record whether requests to the backend all fail (`down`), may fail (`doubts`) or partly fail (`impaired`).
+
+        A trace follows the requests of one client, which is either known or stands for any client. Its `stop` is a
+        break that lets no request through, and it `is_stopped` if that break is certain. The backend is down if all
+        deciding traces are certainly stopped. It is in doubt if a stop is uncertain, or if every deciding trace has a
+        stop.
+        """
         if not any(service.reference in paths.traces for service in backend.services):
             return
-        services = [
+        main_services = [
             service for service in backend.services if not service.headless and not serves_only_metrics(service)
         ]
         traces = [trace for service in backend.services for trace in paths.of(service)]
@@ -83,16 +95,16 @@ class CurrentState:
         anonymous = [
             trace
             for trace in traces
-            if trace.request.origin is Origin.ANYWHERE and trace.request.service in (services or backend.services)
+            if trace.request.origin is Origin.ANYWHERE and trace.request.service in (main_services or backend.services)
         ]
-        entries = [trace for trace in known if trace.request.origin is not Origin.CALLER]
-        # A backend without an entry point may have unknown callers, so a request from anywhere must fail too.
-        deciding = known if entries else [*anonymous, *known]
+        from_outside = [trace for trace in known if trace.request.origin is not Origin.CALLER]
+        # Without requests from outside, a backend may have unknown callers, so a request from anywhere must fail too.
+        deciding = known if from_outside else [*anonymous, *known]
         stops = [trace.stop for trace in deciding if trace.stop is not None]
         if stops and all(trace.is_stopped for trace in deciding):
             self.down[backend.key] = stops[0].summary, stops[0].cause
             return
-        for trace in entries or anonymous:
+        for trace in from_outside or anonymous:
             if trace.stop is not None and (not trace.is_stopped or len(stops) == len(deciding)):
                 self._doubt(backend, trace.stop)
         if impairment := _impairment(traces, known):

@@ -48,6 +48,7 @@ def with_fix_estimates(
     """Return the matrix with a `fix` in each failing cell whose root cause has a patch that does no harm.
 
     No cell has one if the input is too large, or if it does not show where changed pods would be scheduled.
+    If the patches make another cell worse or exceed a quota, they are tried again without the suspected objects.
     """
     rows = [row for row in matrix.rows if not row.gap]
     if len(rows) > MAX_ROWS or len(snapshot) > MAX_OBJECTS:
@@ -58,6 +59,7 @@ def with_fix_estimates(
             attempt = _try_patches(rows, snapshot, profile, waived, left_out)
             if not attempt.applied:
                 break
+            # The patched rows are estimates, so they are compared with the estimates and not with measurements.
             estimated = [replace(row, cells=[cell.estimate for cell in row.cells]) for row in rows]
             harms = [
                 *remedies.worse_cells(estimated, attempt.rows),
@@ -84,12 +86,13 @@ def _try_patches(
     The objects in `left_out` are not patched. The rounds end early when no untried patch is left.
     """
     cells = _cells(rows)
-    accepted = {key for key, cell in cells.items() if cell.waived}
+    waived_cells = {key for key, cell in cells.items() if cell.waived}
     # An estimate can't show what a change does to a measurement.
     failing = [key for key, cell in cells.items() if cell.fails and cell.measured is None]
     attempt = _Attempt(snapshot, rows, {key: set() for key in failing})
     for _ in range(MAX_ROUNDS):
         cells = _cells(attempt.rows)
+        # A patch may uncover another cause, so collect the objects that each cell blames while it still fails.
         for key, objects in attempt.involved.items():
             if key in cells and cells[key].fails:
                 objects.update(cause.object for cause in cells[key].causes)
@@ -99,8 +102,9 @@ def _try_patches(
             break
         attempt.snapshot = what_if.apply_changes(attempt.snapshot, [_change(cause, patch) for cause, patch in pending])
         attempt.applied += [cause for cause, _ in pending]
+        # A new matrix knows nothing about waivers, so they are copied from the original cells.
         attempt.rows = [
-            replace(row, cells=[replace(cell, waived=(row.name, cell.scenario) in accepted) for cell in row.cells])
+            replace(row, cells=[replace(cell, waived=(row.name, cell.scenario) in waived_cells) for cell in row.cells])
             for row in estimate_matrix(attempt.snapshot, profile).rows
         ]
     return attempt

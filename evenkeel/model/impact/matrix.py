@@ -136,7 +136,9 @@ def has_row(backend: Backend, profile: Profile) -> bool:
         return backend.workloads[0].replicated and backend.workloads[0].effective_replicas > 0
     if backend.selects_one_member and backend.pods:
         siblings = {other for pod in backend.pods[0].owner.pods for other in pod.backends if not other.subset_of}
-        if 1 < sum(other.selects_one_member for other in siblings) < len(siblings):
+        single_pod_services = sum(other.selects_one_member for other in siblings)
+        has_common_service = single_pod_services < len(siblings)
+        if single_pod_services > 1 and has_common_service:
             return False  # there is a Service for each pod, as with brokers, and only the common Service gets a row
     return bool(backend.pods) or any(map(desired_replicas, backend.workloads))
 
@@ -188,9 +190,13 @@ class RowBuilder:
         return blame_single_node([*rows, *shared_rows], self._snapshot, self._model.cluster)
 
     def _service_row(self, backend: Backend, dns_out: frozenset[Scenario]) -> Row:
-        """Return the backend's row. `dns_out` has the scenarios in which cluster DNS may be down."""
+        """Return the backend's row. `dns_out` has the scenarios in which cluster DNS may be down.
+
+        A backend without a Ready pod is down and is not simulated, unless it is idle, which means that KEDA starts its
+        pods on demand.
+        """
         tier, kind, system = ServiceNames.of(backend).classify(self._profile)
-        objective = system or kind
+        objective = system or kind  # the key of its limits under `budgets` in the policy
         is_idle = adjustments.is_idle(backend)
         cells = self._simulated_cells(backend, objective, tier) if backend.serving or is_idle else []
         cells = self._with_doubts(adjustments.adjust(cells, backend, self._snapshot), backend, objective, tier)
@@ -214,14 +220,16 @@ class RowBuilder:
         The new row replaces an existing row of the same name, which is usually the workload that the Service was meant
         for.
         """
-        for service, found in self._now.without_pods:
+        for service, problem in self._now.without_pods:
             if not self._profile.in_scope(service.namespace):
                 continue
             name = row_name(Backend(service.reference, (), [service], ()))
             namesake = next((row for row in rows if row.name == name), None)
             workloads = namesake.workloads if namesake is not None else []
             has_client = is_exposed(service) or self._model.paths.requests.get(service.reference)
-            may_be_unused = found.subject is service and not (has_client or namesake)
+            # If the Service does not exist, the object at fault is the route that names it.
+            exists = problem.subject is service
+            may_be_unused = exists and not (has_client or namesake)
             down = Row(
                 name=name,
                 backend_summary="no pods",
@@ -230,9 +238,9 @@ class RowBuilder:
                     ["/".join(service.key)], [reference.partition(" ")[2] for reference in workloads]
                 ),
                 owner=self._owner(service) or (namesake.owner if namesake is not None else ""),
-                down_reason=found.summary + ("; no client is known, so it may be unused" if may_be_unused else ""),
-                down_cause=found.cause,
-                entry_point=found.subject is not service or service.reference in self._model.dependencies.entry_points,
+                down_reason=problem.summary + ("; no client is known, so it may be unused" if may_be_unused else ""),
+                down_cause=problem.cause,
+                entry_point=not exists or service.reference in self._model.dependencies.entry_points,
             )
             rows = [down, *(row for row in rows if row is not namesake)]
         return rows
@@ -249,29 +257,36 @@ class RowBuilder:
         for service in self._snapshot.list_objects(Service):
             if service.reference in served or serves_only_metrics(service):
                 continue
-            labels = {
+            # For each workload that the Service may be meant for, these are the selected labels that its pods lack.
+            missing_labels = {
                 workload.reference: missing for workload, missing in run_time_labels(self._snapshot, service).items()
             }
-            similar = next((row for row in rows if row.cells and labels.keys() & set(row.workloads)), None)
-            if similar is None:
+            workload_row = next((row for row in rows if row.cells and missing_labels.keys() & set(row.workloads)), None)
+            if workload_row is None:
                 continue
-            workload = next(reference for reference in similar.workloads if reference in labels)
+            workload = next(reference for reference in workload_row.workloads if reference in missing_labels)
+            label_names = ", ".join(missing_labels[workload])
             reason = Reason(
                 ReasonCode.NOT_MODELLED,
-                f"{service.reference} selects by the label {', '.join(labels[workload])}, which the pods of {workload} "
+                f"{service.reference} selects by the label {label_names}, which the pods of {workload} "
                 "can get only at run time (audit the cluster, or correct the selector)",
             )
             tier = self._profile.tier_of(["/".join(service.key)], [workload.partition(" ")[2]])
-            unknown = {cell.scenario: self._cells(tier).unknown(cell.scenario, "app", reason) for cell in similar.cells}
+            unknown_cells = {
+                cell.scenario: self._cells(tier).unknown(cell.scenario, "app", reason) for cell in workload_row.cells
+            }
             name = row_name(Backend(service.reference, (), [service], ()))
             if namesake := next((row for row in rows if row.name == name), None):
                 cells = [
-                    unknown.get(cell.scenario, cell) if cell.effect is Effect.OK else cell for cell in namesake.cells
+                    unknown_cells.get(cell.scenario, cell) if cell.effect is Effect.OK else cell
+                    for cell in namesake.cells
                 ]
                 rows = [replace(row, cells=cells) if row is namesake else row for row in rows]
                 continue
-            owner = self._owner(service) or similar.owner
-            added = Row(name=name, backend_summary="pods unknown", tier=tier, owner=owner, cells=[*unknown.values()])
+            owner = self._owner(service) or workload_row.owner
+            added = Row(
+                name=name, backend_summary="pods unknown", tier=tier, owner=owner, cells=[*unknown_cells.values()]
+            )
             rows = [*rows, added]
         return rows
 
@@ -290,10 +305,12 @@ class RowBuilder:
         if not backend.serving:
             return f"0 of {desired or len(backend.pods)} pods"
         count = _format_pod_count(backend.serving if self._snapshot.live else max(desired, backend.serving))
+        # A dump without any Services does not show whether this backend has one.
         if not backend.services and NO_SERVICES in self._snapshot.problems:
             return count
         if not backend.services:
             return count + ", no Service"
+        # An arbiter is a separate workload that votes in a data store's elections, but holds no data.
         arbiters = self._snapshot.derive(roles.find_arbiters).items()
         voters = sum(arbiter.effective_replicas for arbiter, data_store in arbiters if data_store in backend.workloads)
         return count + (f", {voters} more without data" if voters else "")

@@ -43,10 +43,15 @@ class OpenConnections:
     """The backends that are called over long-lived connections, and their callers."""
 
     def __init__(self, model: Model, profile: Profile, graph: ServiceGraph) -> None:
+        """Find the servers, which are the backends that speak gRPC or HTTP/2, and the links from their callers.
+
+        The protocol shows in the URL scheme that a caller uses, or in the backend's own ports and probes. A call to
+        only some of a backend's pods counts as a call to the whole backend, which is the target's `subset_of`.
+        """
         self._model = model
         self._profile = profile
         self._graph = graph
-        by_scheme = {
+        called_with_multiplexed_scheme = {
             target.subset_of or target
             for _, target, edge in model.cluster.links
             if target.pods and any(call.multiplexed for call in edge.calls)
@@ -54,7 +59,7 @@ class OpenConnections:
         self._servers = {
             backend.key: backend
             for backend in model.cluster.backends
-            if backend in by_scheme or _is_multiplexed(backend)
+            if backend in called_with_multiplexed_scheme or _is_multiplexed(backend)
         }
         self._links: dict[str, list[Link]] = defaultdict(list)
         if self._servers:
@@ -159,7 +164,8 @@ def _is_multiplexed(backend: Backend) -> bool:
         for port in container.ports or ()
         if {port.name, port.container_port} & targets
     ]
-    return not MULTIPLEXED.isdisjoint("-".join(names).lower().split("-")) or any(map(_has_grpc_probe, containers))
+    words = "-".join(names).lower().split("-")  # a name such as grpc-api counts too
+    return not MULTIPLEXED.isdisjoint(words) or any(map(_has_grpc_probe, containers))
 
 
 def _has_grpc_probe(container: Container) -> bool:

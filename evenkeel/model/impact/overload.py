@@ -39,6 +39,7 @@ def with_overload(
     """Return the longest overload of the backend, or `outage` if there is none or if that is worse.
 
     An overload includes the adjacent time in which requests fail at lost pods, as clients see no difference.
+    `backend.pods_for_load` is the number of pods that the load needs. If one is enough, there is no overload.
     """
     changes = timeline.changes.get(backend)
     if backend.pods_for_load == 1 or not changes or outage.effect not in (Effect.OK, Effect.PART):
@@ -58,7 +59,8 @@ def with_overload(
     else:  # the average over the period, weighted by time
         failed_s = sum(interval.failed_fraction * interval.seconds for interval in period)
         fraction = failed_s / sum(interval.seconds for interval in period)
-    # The pods of a StatefulSet may each have their own work, which the others don't take over.
+    # The overload is only `possible` if the certain part of the load does not cause it. It is never certain for a
+    # StatefulSet, whose pods may each have their own work, which the others don't take over.
     possible = owner.kind == "StatefulSet" or not any(
         interval.overloaded for interval in _intervals(backend, changes, certain=True)
     )
@@ -89,30 +91,31 @@ def _failing_periods(intervals: Iterator[_Interval]) -> Iterator[list[_Interval]
 def _intervals(backend: Backend, changes: Sequence[EndpointChange], *, certain: bool = False) -> Iterator[_Interval]:
     """Yield the periods between endpoint changes, each with the fraction of requests that fail. The last never ends.
 
+    Requests fail if they go to a failed pod that is still an endpoint, or if they exceed what a serving pod can handle.
     With `certain`, the loads' `possible_demand` is ignored.
     """
     loads = [owner.load for owner in dict.fromkeys(pod.owner for pod in backend.pods) if owner.load is not None]
     if certain:
         loads = [replace(load, possible_demand=0) for load in loads]
-    nodes: dict[Traffic, Counter[str]] = {traffic: Counter() for traffic in Traffic}
-    nodes[Traffic.SERVING].update(pod.node.name for pod in backend.pods if pod.ready and pod.node is not None)
+    pods_per_node: dict[Traffic, Counter[str]] = {traffic: Counter() for traffic in Traffic}
+    pods_per_node[Traffic.SERVING].update(pod.node.name for pod in backend.pods if pod.ready and pod.node is not None)
     demands: dict[str, float] = {}
-    for end, change in enumerate(changes, 1):
-        nodes[change.old][change.node] -= 1
-        nodes[change.new][change.node] += 1
-        end_s = changes[end].time_s if end < len(changes) else inf
+    for next_index, change in enumerate(changes, 1):
+        pods_per_node[change.old][change.node] -= 1
+        pods_per_node[change.new][change.node] += 1
+        end_s = changes[next_index].time_s if next_index < len(changes) else inf
         if end_s == change.time_s:
-            continue
+            continue  # simultaneous changes are all applied before the interval is judged
         # The unary plus drops nodes with a count of zero. Terminating pods serve only while no other pod does.
-        serving = +nodes[Traffic.SERVING] or +nodes[Traffic.DRAINING]
-        endpoints = serving.total() + nodes[Traffic.FAILING].total()
+        serving = +pods_per_node[Traffic.SERVING] or +pods_per_node[Traffic.DRAINING]
+        endpoints = serving.total() + pods_per_node[Traffic.FAILING].total()
         demands |= {node: sum(load.demand_on(node) for load in loads) for node in serving.keys() - demands.keys()}
         # A demand is the number of pods that the load needs. Each pod gets 1 / endpoints of the requests and can
         # handle 1 / demand of them, so the difference fails.
-        short = {node: count for node, count in serving.items() if demands[node] - NEGLIGIBLE_DEMAND > endpoints}
-        excess = sum(count * (1 / endpoints - 1 / demands[node]) for node, count in short.items())
-        fraction = nodes[Traffic.FAILING].total() / endpoints + excess if serving else 1.0
-        yield _Interval(change.time_s, end_s - change.time_s, fraction, bool(short))
+        overloaded = {node: count for node, count in serving.items() if demands[node] - NEGLIGIBLE_DEMAND > endpoints}
+        excess = sum(count * (1 / endpoints - 1 / demands[node]) for node, count in overloaded.items())
+        fraction = pods_per_node[Traffic.FAILING].total() / endpoints + excess if serving else 1.0
+        yield _Interval(change.time_s, end_s - change.time_s, fraction, bool(overloaded))
 
 
 def assumptions(cluster: Cluster, snapshot: Snapshot) -> Iterator[str]:

@@ -83,14 +83,14 @@ def topology_spread(workload: Workload, topology_key: str) -> Patch | None:
     existing = [rule for rule in workload.spec.topology_spread_constraints or () if rule.topology_key == topology_key]
     if workload.kind not in REVISION_LABELS or selector is None:
         return None
-    if len(existing) > 1 or any(
-        not selectors.matches(rule.label_selector or selector, workload.pod_labels) for rule in existing
-    ):
+    if len(existing) > 1:
         return None
-    if any(
-        rule.when_unsatisfiable == "DoNotSchedule" or (rule.max_skew == 1 and rule.label_selector) for rule in existing
-    ):
-        return None
+    for rule in existing:
+        selects_other_pods = not selectors.matches(rule.label_selector or selector, workload.pod_labels)
+        is_required = rule.when_unsatisfiable == "DoNotSchedule"
+        is_equivalent = rule.max_skew == 1 and bool(rule.label_selector)
+        if selects_other_pods or is_required or is_equivalent:
+            return None
     constraint: dict[str, Any] = {
         "topologyKey": topology_key,
         "maxSkew": 1,

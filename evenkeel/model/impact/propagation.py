@@ -29,6 +29,12 @@ class ServiceGraph:
     """The dependency graph between backends, which are identified by their keys and shown by their `names`."""
 
     def __init__(self, links: Sequence[Link], names: Mapping[str, str]) -> None:
+        """Index the `links` (dependencies) by caller for display, and by target for propagating outages.
+
+        Soft dependencies are shown, but pass on no outage. A target may be a subset of a backend, such as the one pod
+        that a client addresses. Outages spread from the subset, while the caller's list of dependencies shows the whole
+        backend.
+        """
         self._names = dict(names)
         self._callers: dict[str, list[_Caller]] = defaultdict(list)
         self._dependencies: dict[str, dict[tuple[str, bool], Dependency]] = defaultdict(dict)
@@ -43,7 +49,7 @@ class ServiceGraph:
             whole = target.subset_of or target
             if target.key not in self._names:
                 self._names[target.key] = target.key if target.unknown else f"{names[whole.key]} ({target.subset_name})"
-            if whole is not source and not target.unknown:
+            if whole is not source and not target.unknown:  # an unknown target is one whose pods were not found
                 dependency = Dependency(
                     service=names[whole.key],
                     strength=edge.strength,

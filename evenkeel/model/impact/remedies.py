@@ -40,8 +40,10 @@ def open_causes(rows: Iterable[Row], waived: WaivedFindings) -> Iterator[Cause]:
     """
     cells = [cell for row in rows if not row.waived for cell in row.cells]
     waived_roots = [cell.causes[0] for cell in cells if cell.waived and cell.causes]
+    # The root cause of a waived cell counts as seen, so that it is not fixed for the sake of another cell either.
     seen = {(cause.object, cause.remedy) for cause in waived_roots}
     for cell in filter(_matters, cells):
+        # The causes are reversed so that an earlier one overwrites a later one for the same object.
         first_by_object = {cause.object: cause for cause in reversed(cell.causes)}
         for cause in reversed(first_by_object.values()):
             is_waived = any((control, cause.object) in waived for control in cause.controls)
@@ -86,23 +88,29 @@ def exceeded_quotas(old: Snapshot, new: Snapshot) -> Iterator[Harm]:
 
 
 def worse_cells(before: Sequence[Row], after: Sequence[Row]) -> Iterator[Harm]:
-    """Yield a harm for each cell that a change makes worse, unknown or absent, and each row that is down or absent."""
-    rows = {row.name: row for row in after}
+    """Yield a harm for each cell that a change makes worse, unknown or absent, and each row that is down or absent.
+
+    The suspects for a worse cell are the object of its root cause, any objects that blocked the operation before the
+    change, and the row's own workloads unless the outage is inherited.
+    """
+    new_rows = {row.name: row for row in after}
     for old_row in before:
-        row = rows.get(old_row.name)
-        if row is None or (row.down_reason and not old_row.down_reason):
-            yield Harm(f"{old_row.name} would {'be down' if row else 'vanish from the matrix'}", old_row.workloads)
+        new_row = new_rows.get(old_row.name)
+        if new_row is None or (new_row.down_reason and not old_row.down_reason):
+            yield Harm(f"{old_row.name} would {'be down' if new_row else 'vanish from the matrix'}", old_row.workloads)
             continue
         old_cells = {cell.scenario: cell for cell in old_row.cells}
-        for scenario in old_cells.keys() - {cell.scenario for cell in row.cells}:
-            yield Harm(f"the {scenario.label} cell of {row.name} would vanish", row.workloads)
-        for cell in row.cells:
+        for scenario in old_cells.keys() - {cell.scenario for cell in new_row.cells}:
+            yield Harm(f"the {scenario.label} cell of {new_row.name} would vanish", new_row.workloads)
+        for cell in new_row.cells:
             if change := _worsening(old_cells.get(cell.scenario), cell):
-                own = [] if cell.chain else row.workloads  # a caller only shares the outage of its dependency
+                own = [] if cell.chain else new_row.workloads  # a caller only shares the outage of its dependency
                 suspects = [*own, *(cause.object for cause in cell.causes[:1])]
                 if (old := old_cells.get(cell.scenario)) and old.blocked:
                     suspects += [cause.object for cause in old.causes]
-                yield Harm(f"the {cell.scenario.label} cell of {row.name.rpartition('/')[2]} would {change}", suspects)
+                yield Harm(
+                    f"the {cell.scenario.label} cell of {new_row.name.rpartition('/')[2]} would {change}", suspects
+                )
 
 
 def _worsening(old: Cell | None, new: Cell) -> str:

@@ -52,8 +52,8 @@ def replicas_for_load(owner: Owner, backend: Backend, cluster: Cluster, scenario
 def _search(owner: Owner, backend: Backend, cluster: Cluster, scenario: Scenario) -> Recommendation:
     """Remove the owner's pods, and schedule new ones one at a time until those that survive can carry the load.
 
-    The result is always more than the current number of pods. This changes `cluster.state`, so call it in a
-    transaction.
+    A demand is the number of fully used pods that a load needs. The recommended number is always more than the current
+    number of pods. This changes `cluster.state`, so call it in a transaction.
     """
     assert owner.load is not None
     state = cluster.state
@@ -61,10 +61,13 @@ def _search(owner: Owner, backend: Backend, cluster: Cluster, scenario: Scenario
     for pod in owner.pods:
         if pod.node is not None:
             state.unbind(pod)
-    others = [pod.node for pod in backend.pods if pod.owner is not owner and pod.ready and pod.node is not None]
-    nodes: list[NodeInfo] = []
+    other_pods_nodes = [
+        pod.node for pod in backend.pods if pod.owner is not owner and pod.ready and pod.node is not None
+    ]
+    new_pods_nodes: list[NodeInfo] = []
     random = Random(0)
-    for replicas in range(1, MAX_GROWTH * max(ceil(backend.demand / owner.load.share), len(owner.pods)) + 1):
+    max_replicas = MAX_GROWTH * max(ceil(backend.demand / owner.load.share), len(owner.pods))
+    for replicas in range(1, max_replicas + 1):
         for quota in cluster.quotas.get(owner.namespace, ()):
             if replicas - len(owner.pods) > quota.room_for(info):
                 return Recommendation(obstacle=f"{quota.reference} allows only {replicas - 1}")
@@ -72,9 +75,10 @@ def _search(owner: Owner, backend: Backend, cluster: Cluster, scenario: Scenario
         if node is None:
             return Recommendation(obstacle=f"only {replicas - 1} fit on the nodes")
         state.bind(Pod(f"{owner.name}-{replicas}", info), node)
-        nodes.append(node)
+        new_pods_nodes.append(node)
         demand = backend.demand - owner.load.demand + owner.load.demand_at(replicas)
-        remaining = replicas + len(others) - _lost([*nodes, *others], owner, replicas, cluster, scenario)
+        lost = _lost([*new_pods_nodes, *other_pods_nodes], owner, replicas, cluster, scenario)
+        remaining = replicas + len(other_pods_nodes) - lost
         if replicas > len(owner.pods) and remaining * MAX_UTILIZATION >= demand - NEGLIGIBLE_DEMAND:
             return Recommendation(replicas)
     return Recommendation(obstacle="too many would be lost together")

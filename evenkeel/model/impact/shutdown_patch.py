@@ -35,12 +35,9 @@ def shutdown_delay(workload: Workload, seconds: float) -> Patch | None:
     serving = {container.name for _, container in serving_containers(workload)}
     configs = {container.name: shutdown_config(container) for container in containers}
     longest_s = max((config.serves_after_deletion_s for name, config in configs.items() if name in serving), default=0)
-    sleep_s = ceil(max(seconds, longest_s))
-    too_early = [
-        container
-        for container in containers
-        if configs[container.name].serves_after_deletion_s < max(seconds, longest_s)
-    ]
+    required_s = max(seconds, longest_s)  # no container may stop while another one still serves
+    sleep_s = ceil(required_s)
+    too_early = [container for container in containers if configs[container.name].serves_after_deletion_s < required_s]
     if not serving or any(container.name in serving and _has_other_hook(container) for container in too_early):
         return None
     is_native = has_native_sleep(workload.snapshot)
@@ -57,8 +54,9 @@ def shutdown_delay(workload: Workload, seconds: float) -> Patch | None:
     changed = [configs[name] for name in hooks]
     needed_s = sleep_s + max((config.shutdown_delay_s or 0) + (config.drain_timeout_s or 0) for config in changed)
     grace_s = workload.spec.grace_seconds
-    # The sleep counts towards the grace period, so one that was set on purpose grows by as much.
-    if grace_s != DEFAULT_GRACE_S or sleep_s > SHUTDOWN_DELAY_S or needed_s + MIN_DRAIN_S > grace_s:
+    # The sleep counts towards the grace period, so that grows by as much, unless it is the default and has room.
+    default_suffices = grace_s == DEFAULT_GRACE_S and sleep_s <= SHUTDOWN_DELAY_S and needed_s + MIN_DRAIN_S <= grace_s
+    if not default_suffices:
         spec["terminationGracePeriodSeconds"] = max(grace_s + sleep_s, ceil(needed_s) + MIN_DRAIN_S)
     return patch_pod_spec(workload, spec)
 

@@ -90,8 +90,9 @@ def apply_changes(snapshot: Snapshot, changes: Iterable[Change]) -> Snapshot:
     objects: dict[type[Object], list[Object]] = {
         model: list(originals) for model, originals in snapshot.objects.items()
     }
+    # This holds the `id` of each object that a change has patched or added.
     changed = {id(_apply_change(change, objects)) for change in changes}
-    if not snapshot.live:
+    if not snapshot.live:  # manifests have no running pods to reschedule
         return snapshot.with_objects(objects)
     usage = snapshot.derive(cpu_usage)
     # Scale a workload up if its autoscaler was changed and now asks for more replicas than it has.

@@ -88,12 +88,18 @@ def serves_only_metrics(service: Service) -> bool:
 
 
 def routed_requests(snapshot: Snapshot) -> list[Request]:
-    """Return a request for each backend of a route from outside, if its Service exists."""
+    """Return a request for each backend of a route from outside, if its Service exists.
+
+    The clients of such a request are the proxies that serve the route, such as the pods of an ingress controller. A
+    cloud load balancer has no pods, so its requests come directly from outside. A request is not certain if the route's
+    controller was only inferred.
+    """
     inventory = snapshot.derive(inventory_of)
     requests = []
     for attachment in attachments(inventory):
         proxies = attachment.proxies
-        origin = Origin.OUTSIDE if proxies is not None and not proxies.targets else Origin.PROXY
+        is_cloud_load_balancer = proxies is not None and not proxies.targets
+        origin = Origin.OUTSIDE if is_cloud_load_balancer else Origin.PROXY
         clients = (
             [component for target in proxies.targets for component in _components(inventory, target)] if proxies else []
         )
@@ -101,8 +107,8 @@ def routed_requests(snapshot: Snapshot) -> list[Request]:
         for target in _targets(attachment, inventory):
             service = inventory.services.by_key.get(target.service)
             if service is not None and target.carries_requests and not is_redirected(snapshot, target):
-                named = backend_ports(snapshot, target, service)
-                requests.append(Request(origin, service, named or client_ports(service), clients, target, certain))
+                ports = backend_ports(snapshot, target, service) or client_ports(service)
+                requests.append(Request(origin, service, ports, clients, target, certain))
     return requests
 
 
@@ -148,11 +154,18 @@ def product_targets(route: CustomResource) -> Iterator[RouteTarget]:
             for path, backend in with_field_paths(f"{rule_path}.{backends_field}", mappings(rule, backends_field)):
                 port = text(backend, "port") or text(backend, "servicePort")
                 name = text(backend, name_field)
-                if text(backend, "kind") in ("", "Service") and "@" not in name:  # that is of another Traefik provider
+                # A name with "@" belongs to another Traefik provider, and is not a Kubernetes Service.
+                if text(backend, "kind") in ("", "Service") and "@" not in name:
                     key = text(backend, "namespace") or route.namespace, name
-                    match = text(route.spec, "virtualhost.fqdn"), text(rule, "match")
-                    known_port = int(port) if port.isdecimal() else None if is_redacted(port) else port or None
-                    yield RouteTarget(route, path, key, known_port, *match)
+                    host, url_path = text(route.spec, "virtualhost.fqdn"), text(rule, "match")
+                    yield RouteTarget(route, path, key, _known_port(port), host, url_path)
+
+
+def _known_port(port: str) -> int | str | None:
+    """Return the port as a number or a name, or None if it is empty or a saved snapshot has redacted it."""
+    if port.isdecimal():
+        return int(port)
+    return None if is_redacted(port) else port or None
 
 
 def product_route_targets(snapshot: Snapshot) -> list[RouteTarget]:

@@ -111,6 +111,12 @@ def _configured_target_types(snapshot: Snapshot) -> set[str]:
 
 
 def _identify(snapshot: Snapshot, ingress: Ingress) -> IngressController:
+    """Return the controller of an Ingress, and whether the evidence shows it or it is only a guess.
+
+    The first evidence that names a product decides, in this order: the images of the controller's pods, the
+    `controller` of the IngressClass, the name of the class, and the prefixes of the annotations. The last two are only
+    a guess, unless they agree.
+    """
     name = ingress.spec.ingress_class_name or ingress.annotations.get(CLASS_ANNOTATION, "")
     classes = snapshot.derive(inventory_of).snapshot.list_objects(IngressClass)
     defaults = (candidate for candidate in classes if candidate.annotations.get(DEFAULT_CLASS_ANNOTATION) == "true")
@@ -118,17 +124,17 @@ def _identify(snapshot: Snapshot, ingress: Ingress) -> IngressController:
     proxies = snapshot.derive(_controllers).of_ingress(ingress)
     images = (c.image for component in (proxies.components if proxies else ()) for c in component.spec.containers or ())
     if len(running := set(map(proxy_product, images)) - {""}) == 1:
-        return IngressController(running.pop(), True, ingress_class)
+        return IngressController(running.pop(), is_shown=True, ingress_class=ingress_class)
     if ingress_class is not None and (match := _PRODUCT.search(ingress_class.spec.controller)):
-        return IngressController(match[0], True, ingress_class)
+        return IngressController(match[0], is_shown=True, ingress_class=ingress_class)
     annotated = [
         product
         for product, prefix in ANNOTATION_PREFIXES.items()
         if any(key.startswith(prefix) for key in ingress.annotations)
     ]
     if match := _PRODUCT.search(name):
-        return IngressController(match[0], match[0] in annotated, ingress_class)
-    return IngressController(annotated[0] if len(annotated) == 1 else "", False, ingress_class)
+        return IngressController(match[0], is_shown=match[0] in annotated, ingress_class=ingress_class)
+    return IngressController(annotated[0] if len(annotated) == 1 else "", is_shown=False, ingress_class=ingress_class)
 
 
 def _controllers(snapshot: Snapshot) -> Controllers:

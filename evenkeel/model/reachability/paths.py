@@ -69,11 +69,18 @@ class Paths:
 
 
 def trace_requests(snapshot: Snapshot, graph: DependencyGraph) -> Paths:
-    """Return what is broken now on the way to each Service, in all namespaces. `Unreadable` is never raised."""
+    """Return what is broken now on the way to each Service, in all namespaces. `Unreadable` is never raised.
+
+    A hop is a function that checks one step of a request, such as its route or a NetworkPolicy, and returns a break for
+    each thing that makes requests fail there. Hops check each Service, each request to it, each serving workload and
+    each call to a host outside the cluster. If a hop cannot read what it needs, the reason is recorded in
+    `Paths.unread`.
+    """
     requests = requests_by_service(snapshot, graph)
     unread: dict[str, None] = {}
 
     def passing(checks: Sequence[Callable[[Snapshot, T], Iterable[Break]]], subject: T) -> list[Break]:
+        """Pass the subject through the checks, and return the breaks that the input is complete enough to show."""
         breaks: list[Break] = []
         for check in checks:
             try:
@@ -87,8 +94,11 @@ def trace_requests(snapshot: Snapshot, graph: DependencyGraph) -> Paths:
     inventory = snapshot.derive(inventory_of)
     traces = {}
     for service in inventory.services.by_key.values():
-        own = passing(_SERVICE_HOPS, service)
-        found = [(request, own + passing(_REQUEST_HOPS, request)) for request in _with_anonymous(service, requests)]
+        service_breaks = passing(_SERVICE_HOPS, service)
+        found = [
+            (request, service_breaks + passing(_REQUEST_HOPS, request))
+            for request in _with_anonymous(service, requests)
+        ]
         if any(breaks for _, breaks in found):
             traces[service.reference] = [_trace(request, breaks) for request, breaks in found]
     running = (component for component in inventory.components if component.serves)

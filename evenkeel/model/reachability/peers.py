@@ -74,6 +74,10 @@ def pods_of(snapshot: Snapshot, component: Component) -> Sequence[Pod]:
 def match_port(rule: NetworkPolicyPort, server: Peer, target: int | str, protocol: str) -> Match:
     """Return whether an entry of `ports` covers the server's port `target`, which is the pod's and not the Service's.
 
+    The rule and the target may each be a number or a name, and the ports that the server's containers declare translate
+    between the two. The result is `Match.LIKELY` if a name cannot be translated, or if the rule allows the port through
+    which a service mesh tunnels connections.
+
     Source: Kubernetes documentation, "Network Policies".
     """
     if (rule.protocol or "TCP") != protocol:
@@ -138,11 +142,17 @@ def match_pods(snapshot: Snapshot, selector: LabelSelector | None, peer: Peer) -
 
 
 def _match_namespace(snapshot: Snapshot, selector: LabelSelector | None, own: Peer, peer: Peer) -> Match:
+    """Return whether the `namespaceSelector` of a rule matches the namespace of `peer`.
+
+    `own` stands for the pods that the policy applies to. Without a selector, the rule matches only their namespace. The
+    result is `Match.LIKELY` if it depends on something unknown, such as the labels of a Namespace that is not in the
+    input, or the namespace of an unplaced workload, which is one whose manifest names no namespace.
+    """
     if selector is None:
         if peer.namespace == own.namespace:
             return Match.YES
-        is_open = peer.component is not None and (_is_unplaced(own) or _is_unplaced(peer))
-        return Match.LIKELY if is_open else Match.NO
+        may_share_namespace = peer.component is not None and (_is_unplaced(own) or _is_unplaced(peer))
+        return Match.LIKELY if may_share_namespace else Match.NO
     if _is_empty(selector):
         return Match.YES
     if peer.namespace is None or _is_unplaced(peer) or _has_unknown_terms(selector):
@@ -170,16 +180,18 @@ def match_addresses(block: IPBlock, known: Sequence[str]) -> Match:
         addresses = [ip_network(address) for address in known]
     except ValueError:
         return Match.LIKELY
+    # Without known addresses, pods may be in the usual private ranges, or in the block itself if it is not public.
     ranges = addresses or [*_POD_RANGES, *([] if network.is_global or not network.prefixlen else [network])]
+    # Of two networks that overlap, one contains the other, so their intersection is the one with the longer prefix.
     overlaps = [
         max(address_range, network, key=lambda n: n.prefixlen)
         for address_range in ranges
         if _overlap(address_range, network)
     ]
-    is_open = any(
-        not any(_overlap(e, overlap) and e.prefixlen <= overlap.prefixlen for e in excepted) for overlap in overlaps
+    are_all_excepted = all(
+        any(_overlap(e, overlap) and e.prefixlen <= overlap.prefixlen for e in excepted) for overlap in overlaps
     )
-    return Match.LIKELY if is_open else Match.NO
+    return Match.NO if are_all_excepted else Match.LIKELY
 
 
 def _overlap(network: Network, other: Network) -> bool:

@@ -41,9 +41,11 @@ class Policies:
 
     def __init__(self, snapshot: Snapshot) -> None:
         self._snapshot = snapshot
+        # A policy with `rejections` is one that the API server would refuse.
         standard = [policy for policy in snapshot.list_objects(NetworkPolicy) if not policy.rejections]
         self._index = SelectorIndex((p.namespace, _required_labels(p.spec.pod_selector), p) for p in standard)
         self._selecting: dict[Component, list[NetworkPolicy]] = {}
+        # The policies of network plugins such as Cilium, by namespace. Cluster-wide ones have the key "".
         self._of_plugins: dict[str, list[Object]] = defaultdict(list)
         readable = (model for model in PLUGIN_POLICIES if model not in snapshot.unreadable)
         for policy in (plugin_policy for model in readable for plugin_policy in snapshot.list_objects(model)):
@@ -70,17 +72,27 @@ class Policies:
         return [policy for policy in self._selecting[own.component] if direction in policy.spec.directions]
 
     def decide(self, direction: Direction, client: Peer, server: Peer, port: Port) -> Decision:
-        """Return whether the client's egress rules, or the server's ingress rules, allow a connection to the port."""
+        """Return whether the client's egress rules, or the server's ingress rules, allow a connection to the port.
+
+        Pods that no policy isolates allow everything. Otherwise the rule that matches best decides, and a rule must
+        match both the port and the other end of the connection. A `Match` is ordered from NO to YES, so `min` means
+        "and" and `max` means "or". A peer on the host network is never ruled out, because most network plugins apply no
+        policy to it.
+        """
         own, peer = (server, client) if direction == "Ingress" else (client, server)
         policies = self.isolating(own, direction)
         if not policies:
             return Decision(Match.YES)
         allowed = Match.UNLIKELY if peer.on_host_network else Match.NO
         for rule in (rule for policy in policies for rule in rules_of(policy, direction)):
-            ports = max((match_port(rule_port, server, *port) for rule_port in rule.ports or ()), default=Match.YES)
-            if ports > allowed:
-                peers = (match_peer(self._snapshot, rule_peer, own, peer) for rule_peer in rule.from_ or rule.to or ())
-                allowed = max(allowed, min(ports, max(peers, default=Match.YES)))
+            port_match = max(
+                (match_port(rule_port, server, *port) for rule_port in rule.ports or ()), default=Match.YES
+            )
+            if port_match > allowed:  # otherwise this rule cannot improve the result
+                peer_matches = (
+                    match_peer(self._snapshot, rule_peer, own, peer) for rule_peer in rule.from_ or rule.to or ()
+                )
+                allowed = max(allowed, min(port_match, max(peer_matches, default=Match.YES)))
         return Decision(allowed, policies)
 
     def may_allow(self, own: Peer, direction: Direction) -> str:

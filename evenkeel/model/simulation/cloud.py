@@ -63,6 +63,10 @@ def provision(simulation: Simulation, like: NodeInfo) -> NodeInfo:
 def autoscale(simulation: Simulation, autoscaler: Autoscaler) -> Process:
     """Add a node for each unschedulable pod that would fit on a new node like an existing one.
 
+    The process waits until the autoscaler runs and there are unschedulable pods that it has not considered yet. After
+    the time that it takes to provision a node, each pod that still fits nowhere gets a copy of the first node that is
+    within the autoscaler's limits, has room for the pod, and belongs to a group that can grow.
+
     Source: Kubernetes documentation, "Node Autoscaling".
     """
     considered: set[SimulatedPod] = set()

@@ -35,6 +35,9 @@ def drain(
 
     DaemonSet pods, static pods and the pods for which `ignores` returns true stay on their nodes. If a pod cannot be
     evicted, its owner is recorded as blocked.
+
+    `own_refusal` returns a reason, other than a PodDisruptionBudget, for which the draining program does not evict a
+    pod.
     """
     timeline = simulation.timeline
     for node in nodes:
@@ -49,6 +52,7 @@ def drain(
         timeline.contested = timeline.contested or _order_matters(simulation, refusals)
         if deadline is not None and not is_overdue:
             is_overdue = {refusal.pod: simulation.sleep(deadline.seconds_for(refusal.pod)) for refusal in refusals}
+        # The retries for a pod end when its deadline has passed, or when nothing in the cluster changes any more.
         ended = [refusal for refusal in refusals if is_overdue and is_overdue[refusal.pod]()]
         if not ended and not (yield simulation.next_change()):
             ended = refusals
@@ -64,7 +68,11 @@ def empty(
     own_refusal: OwnRefusal = lambda _: None,
     ignores: Callable[[SimulatedPod], bool] = lambda _: False,
 ) -> Generator[Condition, bool, bool]:
-    """Drain the node, wait until its pods are gone, and return True. Return False if one did not leave in time."""
+    """Drain the node, wait until its pods are gone, and return True. Return False if one did not leave in time.
+
+    Some deadlines also limit how long evicted pods may take to terminate. If a pod is still there at such a deadline,
+    the result is False only if the deadline's action is to give up.
+    """
     began_s = simulation.now
     pods = list(filterfalse(ignores, simulation.evictable_pods([node])))
     yield from drain(simulation, [node], deadline, own_refusal, ignores)
@@ -142,11 +150,12 @@ def budget_refusal(simulation: Simulation, pod: SimulatedPod) -> Obstacle | None
     if not status.budgets or status.phase is not Phase.RUNNING:
         return None
     budget = status.budgets[0]
-    if len(status.budgets) > 1:
+    if len(status.budgets) > 1:  # the eviction API refuses a pod that has several budgets
         names = " and ".join(other.object.name for other in status.budgets)
         return Obstacle(ObstacleKind.BUDGET_OVERLAP, pod, budget.object.reference, names, budget=budget)
     healthy = simulation.healthy(budget)
     if not simulation.is_ready(pod):
+        # A pod that is not Ready may be evicted if the budget always allows that, or if enough other pods are healthy.
         always = budget.object.spec.unhealthy_pod_eviction_policy == "AlwaysAllow"
         if always or healthy >= budget.desired_healthy > 0:
             return None

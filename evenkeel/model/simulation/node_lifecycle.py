@@ -90,7 +90,12 @@ def _mark_unreachable(simulation: Simulation, nodes: Sequence[NodeInfo]) -> None
 
 
 def _eviction_rate(simulation: Simulation, zone: str, failed_count: int) -> float:
-    """Return how many failed nodes of the zone are tainted per second. It is 0 if evictions are suspended."""
+    """Return how many failed nodes of the zone are tainted per second. It is 0 if evictions are suspended.
+
+    As in Kubernetes, evictions stop if all nodes of the cluster are unhealthy. If a large share of the zone's nodes is
+    unhealthy, but not all of them, evictions slow down in a large zone and stop in a small one. An infinite rate means
+    that no node has to wait.
+    """
     timings = simulation.cluster.timings
     nodes = simulation.state.nodes.values()
     if simulation.cluster.from_manifests or simulation.cluster.unknown_nodes:
@@ -98,7 +103,7 @@ def _eviction_rate(simulation: Simulation, zone: str, failed_count: int) -> floa
     if all(node in simulation.failed_nodes or not node.node.ready for node in nodes):
         return 0
     if failed_count == 1 and _unready_count(simulation) < MIN_UNHEALTHY_NODES - 1:
-        return inf
+        return inf  # too few nodes are unhealthy to suspend evictions, and a single node waits for no other
     in_zone = [node for node in nodes if node.zone == zone]
     unready = sum(node in simulation.failed_nodes or not node.node.ready for node in in_zone)
     partially_disrupted = MIN_UNHEALTHY_NODES <= unready < len(in_zone)

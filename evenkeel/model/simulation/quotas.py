@@ -59,7 +59,11 @@ class Quota:
         return min((max(0, self.free[name] // amount) for name, amount in self.usage(pod).items()), default=inf)
 
     def unspecified(self, pod: PodInfo) -> str:
-        """Return a CPU or memory resource of the quota that a container omits, for which the pod is rejected, or ""."""
+        """Return the name of a CPU or memory quota that rejects the pod because a container sets no value for it.
+
+        The result is empty if there is none. A quota on limits, such as `limits.cpu`, needs a limit. A quota on
+        requests is also satisfied by a limit, because the request defaults to it.
+        """
         pod_level = pod.spec.resources
         if not self._defaults_known or pod_level.requests or pod_level.limits or not self._applies_to(pod):
             return ""
@@ -67,10 +71,8 @@ class Quota:
             kind, _, resource = name.rpartition(".")
             for container in (*(pod.spec.containers or ()), *(pod.spec.init_containers or ())):
                 requests = container.resources.requests if kind != "limits" else None
-                if resource in ("cpu", "memory") and resource not in (
-                    *(container.resources.limits or ()),
-                    *(requests or ()),
-                ):
+                specified = (*(container.resources.limits or ()), *(requests or ()))
+                if resource in ("cpu", "memory") and resource not in specified:
                     return name
         return ""
 

@@ -157,9 +157,14 @@ def _waiting_field(workload: Workload, edge: Edge, services: Mapping[str, Servic
 
 
 def waiting_cycles(workloads: Sequence[Workload], edges: Sequence[Edge]) -> Iterator[tuple[Workload, str, str]]:
-    """Yield each workload that waits for a Service that in turn waits for it, with that Service and the field path."""
+    """Yield each workload that waits for a Service that in turn waits for it, with that Service and the field path.
+
+    The `edges` are the dependencies between workloads and Services. The cycle may lead through further workloads. Each
+    workload is yielded at most once, with the path of the field that makes its new pods wait.
+    """
     sources = {workload.reference: workload for workload in workloads if may_wait(workload)}
     services = {service.reference: service for workload in sources.values() for service in workload.services}
+    # For each workload, this maps the Services that it waits for to the field that makes it wait.
     awaited: dict[str, dict[str, str]] = defaultdict(dict)
     for edge in edges:
         if edge.source in sources and (path := _waiting_field(sources[edge.source], edge, services)):
@@ -170,15 +175,18 @@ def waiting_cycles(workloads: Sequence[Workload], edges: Sequence[Edge]) -> Iter
         for service in workload.services:
             behind[service.reference].append(workload)
     # A Service with several workloads works as soon as one of them has started.
-    only = {
+    sole_workload = {
         service: service_workloads[0].reference
         for service, service_workloads in behind.items()
         if len(service_workloads) == 1
     }
-    needs = {source: [only[target] for target in targets if target in only] for source, targets in awaited.items()}
+    needs = {
+        source: [sole_workload[target] for target in targets if target in sole_workload]
+        for source, targets in awaited.items()
+    }
     for workload in waiting:
         for target, path in awaited[workload.reference].items():
-            if target in only and _reaches(needs, only[target], workload.reference):
+            if target in sole_workload and _reaches(needs, sole_workload[target], workload.reference):
                 yield workload, target, path
                 break
 

@@ -177,6 +177,10 @@ def _program_signs(workload: Workload) -> Iterator[StateSign]:
 
 
 def _state_signs(workload: Workload) -> Iterator[StateSign]:
+    """Yield each sign that the workload holds state, from the programs that it runs and from its volumes.
+
+    The second field of a sign, `per_pod`, is false if several pods may well share that state, or do without it.
+    """
     yield from _program_signs(workload)
     if isinstance(workload.object, StatefulSet):
         has_claims = workload.object.spec.volume_claim_templates
@@ -211,7 +215,10 @@ def _is_set_up_as_peers(workload: Workload) -> bool:
 
 
 def _guessed_signs(workload: Workload, container: Container, *, has_shared_storage: bool) -> Iterator[StateSign]:
-    """Yield what the ports, settings and names of a container with an unknown image suggest."""
+    """Yield each sign of state in the ports, settings and names of a container whose image is unknown.
+
+    The second field of a sign, `per_pod`, is false if several pods may well share that state, or do without it.
+    """
     ports = [(port.container_port, port.name) for port in container.ports or ()]
     if not ports:
         ports = [(p.port, p.name) for service in workload.services for p in service.spec.ports or ()]

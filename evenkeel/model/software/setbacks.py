@@ -76,6 +76,12 @@ def _of_product(workload: Workload, path: str, container: Container, product: Pr
 
 
 def _sealed(workload: Workload, path: str, container: Container, title: str, rules: SealRules) -> Iterator[Setback]:
+    """Yield a setback if a new pod of a product such as Vault stays sealed until someone enters the keys.
+
+    Nothing is yielded if the container runs no real server, or if something unseals it: its own configuration, a known
+    unsealing program anywhere in the snapshot, or a script of a workload in the same namespace. A Job does not count,
+    because it runs only once. The setback has a doubt if some of the configuration is not visible.
+    """
     settings = _HCL_COMMENT.sub("", _scripts(workload))
     if re.search(rules.no_server, " ".join(container.command_words)) or re.search(rules.automatic, settings):
         return
@@ -89,16 +95,17 @@ def _sealed(workload: Workload, path: str, container: Container, title: str, rul
     is_configured = re.search(rules.configured, settings) is not None
     if not is_configured and "server" not in container.command_words:  # the image starts a development server
         return
-    has_more = sum(word.startswith("-config") for word in container.command_words) > 1 or any(
+    may_have_unseen_config = sum(word.startswith("-config") for word in container.command_words) > 1 or any(
         source.secret_ref is not None for source in container.env_from or ()
     )
+    is_fully_visible = is_configured and not may_have_unseen_config
     yield Setback(
         CauseCode.COMES_BACK_SEALED,
         f"comes back sealed: {title} has no auto-unseal, so each new pod waits for someone with the keys",
         "Configure auto-unseal with a `seal` stanza, and migrate the keys to it",
         path,
         gets_requests=not re.search(rules.noticed_by, probe_text(container.readiness_probe, container)),
-        doubt="" if is_configured and not has_more else "its pods may come back sealed: no auto-unseal is visible",
+        doubt="" if is_fully_visible else "its pods may come back sealed: no auto-unseal is visible",
     )
 
 

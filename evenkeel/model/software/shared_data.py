@@ -32,7 +32,13 @@ class SharedData(NamedTuple):
 
 @cached_per_snapshot
 def data_shared_in_surge(workload: Workload) -> SharedData | None:
-    """Return the data that a surge pod may not be able to share with an old pod, or None if there is none."""
+    """Return the data that a surge pod may not be able to share with an old pod, or None if there is none.
+
+    A surge pod is a new pod that an update starts before it stops an old one. If the program is known to need its data
+    for itself, any data volume that it writes to counts, and the result says why. For other programs, a volume does not
+    count if the replicas already share it, or if it is made for sharing and nothing suggests that the program holds
+    state or must run alone.
+    """
     written = [volume for _, volume in workload.volumes if _is_written_data(workload, volume)]
     if not written or is_state_declared(workload):
         return None

@@ -70,6 +70,7 @@ def _may_be_chat_bot(workload: Workload) -> bool:
 
 
 def _container_signs(container: Container) -> Iterator[str]:
+    """Yield each sign in the container's command, image and settings that only one copy of it should run."""
     command = " ".join([*(container.command or ()), *(container.args or ())])
     if task := _TASK_COMMAND.search(command):
         yield f"it runs {task[2] or 'celery beat'}, which would start each task twice"

@@ -146,6 +146,11 @@ def _data_risk(workload: Workload) -> Risk | None:
 
 
 def _volume_risk(workload: Workload) -> Risk | None:
+    """Return the risk that the workload's PersistentVolumeClaims pose for a second pod, or None.
+
+    The result is also None if each pod needs its own data but has no claim template. The advice to share a volume would
+    be wrong there, so that case is left to `_local_data_risk`.
+    """
     if isinstance(workload.object, StatefulSet) and workload.object.spec.volume_claim_templates:
         return Risk("set up the replication of its data", "another pod begins with an empty volume")
     sign = state_sign(workload)

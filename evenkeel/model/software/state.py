@@ -85,18 +85,21 @@ def data_beside_volume(workload: Workload, container: Container, product: Produc
 
     The result is empty otherwise, and also if a script may link the directory to a volume.
     """
-    if not product.data_dir_setting or container not in (workload.spec.containers or ())[:1]:
+    is_first_container = container in (workload.spec.containers or ())[:1]
+    if not product.data_dir_setting or not is_first_container:
         return ""
     settings = " ".join(
         [*container.command_words, *(f"{variable.name}={variable.value}" for variable in container.env or ())]
     )
     match = re.search(rf"(?<!\S)(?:{product.data_dir_setting})[= ][\"']?([^\s\"';]*)", settings)
+    # Only a literal absolute path can be compared with the mounts.
     directory = match[1] if match and re.fullmatch(r"(/[\w.-]+)+/?", match[1]) else ""
     directory = directory.partition(f"/{REDACTED_WORD_PREFIX}")[0]  # a saved snapshot may show only its start
     if not directory or is_state_declared(workload) or not _has_persistent_volume(workload):
         return ""
     empty = {volume.name for _, volume in workload.volumes if volume.empty_dir is not None}
     mounts = [mount.mount_path.rstrip("/") for mount in container.volume_mounts or () if mount.name not in empty]
+    # The data counts as kept if the directory is inside a mounted volume, or if a volume is mounted inside it.
     is_kept = _is_under(directory, mounts) or any(
         _is_under(mount_path, [directory.rstrip("/")]) for mount_path in mounts
     )

@@ -110,6 +110,10 @@ def verify(file: Path, signers: Path | None = None) -> VerifiedBundle:
 
 
 def _verify_archive(archive: zipfile.ZipFile, signers: Path | None) -> VerifiedBundle:
+    """Check the signature of the checksums, and that the archive has exactly the files that they describe.
+
+    Return the signer, the number of files and the ids of the runs. Raise `EvidenceError` if a check fails.
+    """
     entries = [entry for entry in archive.infolist() if not entry.is_dir()]
     names = [entry.filename for entry in entries]
     if len(set(names)) < len(names):
@@ -124,7 +128,8 @@ def _verify_archive(archive: zipfile.ZipFile, signers: Path | None) -> VerifiedB
     sums = archive.read(CHECKSUMS_FILE)
     signer = signature.signer(sums, archive.read(SIGNATURE_FILE), signers)
     checksums = {name: digest for digest, _, name in (line.partition("  ") for line in sums.decode().splitlines())}
-    if different := sorted(set(names) - {CHECKSUMS_FILE, SIGNATURE_FILE} ^ set(checksums)):
+    content_names = set(names) - {CHECKSUMS_FILE, SIGNATURE_FILE}
+    if different := sorted(content_names.symmetric_difference(checksums)):
         raise EvidenceError(f"{different[0]} was added or removed after the bundle was signed; do not trust the bundle")
     for name, digest in checksums.items():
         with archive.open(name) as content:

@@ -108,7 +108,11 @@ def _worst_target(targets: Iterable[Target]) -> Target | None:
 
 
 def _probes(tested: Iterable[TestedFault]) -> dict[str, tuple[list[str], bool]]:
-    """Return what was sent to each application, and whether every experiment sent it a request that it served."""
+    """Return, for each application, the probes that it was sent and whether they were functional.
+
+    A probe is functional if it is a real request, and not just a check that the application can be reached. The flag is
+    true only if every experiment that probed the application had at least one such probe.
+    """
     sent: dict[str, dict[str, None]] = defaultdict(dict)
     functional: dict[str, bool] = {}
     for experiment in (experiment for fault in tested for experiment in fault.experiments):

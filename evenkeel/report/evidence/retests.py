@@ -21,7 +21,11 @@ class Failure(Struct, kw_only=True):
 
 
 def failures(runs: Iterable[Run]) -> list[Failure]:
-    """Return the failures of `runs` in chronological order."""
+    """Return the faults and controls that failed in `runs`, in chronological order, each with its retest if any.
+
+    A failure stays open, and collects each further run in which the same fault or control fails, until a run passes it
+    or gives only advice. That run is its retest. If it fails again afterwards, that is a new failure.
+    """
     all_failures: list[Failure] = []
     still_open: dict[TrackedSubject, Failure] = {}
     for run in sorted(runs, key=lambda run: run.started):

@@ -61,6 +61,7 @@ def _gauges(run: Run) -> Iterator[tuple[str, str, Samples]]:
     run_points = points.extract(run)
 
     def samples(kind: Kind, get_value: Callable[[SubjectResult], float | None], *labels: str) -> Samples:
+        """Return a sample per result of one kind that has a value. `labels` are for its subject's name and part."""
         return [
             (dict(zip(labels, (point.subject.name, point.subject.part), strict=False)), value)
             for point in run_points

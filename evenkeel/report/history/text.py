@@ -42,14 +42,14 @@ def render(history: History, *, width: int = 100, color: bool = False, everythin
             expiring.add_row(waiver.expires, waiver.control, finding_count, waiver.owner, waiver.justification)
         console.print("", "Waivers that expire soon", expiring, sep="\n")
     _print_matrix(console, history, everything=everything)
-    for title, kind in (("Faults", Kind.FAULT), ("Controls", Kind.CONTROL)):
+    for title, noun, kind in (("Faults", "fault", Kind.FAULT), ("Controls", "control", Kind.CONTROL)):
         if trends := history.trends_of_kind(kind):
             shown = [trend for trend in trends if everything or not wording.always_passed(trend)]
             strips = new_table("", "", "")
             for trend in shown:
                 strips.add_row(trend.subject.name, _verdict_strip(trend, RUNS_SHOWN_PER_ROW), trend.title)
             console.print("", title, *([strips] if shown else []), sep="\n")
-            _print_passing_count(console, len(trends) - len(shown), title.lower()[:-1])
+            _print_passing_count(console, len(trends) - len(shown), noun)
     _print_recoveries(console, history.recoveries())
     return console.output
 

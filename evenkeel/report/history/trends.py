@@ -95,12 +95,13 @@ def read(
 ) -> History | None:
     """Return the history of a cluster, by default that of the latest run; None if there is no matching run.
 
-    `max_runs` limits it to the latest runs. With `daily`, all runs of a day count as one.
+    Only runs with the same provider and timings as the cluster's latest run are compared. `since` and `max_runs` limit
+    the history to the latest runs. With `daily`, all runs of a day count as one.
     """
     tomorrow = timestamp(datetime.now(UTC) + timedelta(days=1))
     all_entries = index.runs()
     entries = [entry for entry in all_entries if entry.started < tomorrow]  # a future run would stay the latest
-    latest = next((entry for entry in reversed(entries) if entry.cluster == (cluster or entry.cluster)), None)
+    latest = next((entry for entry in reversed(entries) if not cluster or entry.cluster == cluster), None)
     if latest is None:
         return None
     grouped: dict[str, list[IndexedRun]] = defaultdict(list)
@@ -110,18 +111,20 @@ def read(
     runs = list(grouped.values())[-max_runs:]
     if not runs:
         return None
-    last = index.read(latest.file)
+    last_run = index.read(latest.file)
     trends = compute_trends([points.merge(map(index.points, run_entries)) for run_entries in runs])
-    owners = points.owners(last)
+    owners = points.owners(last_run)
     for trend in trends:
         trend.owner = owners.get(trend.subject, "")
     return History(
         cluster=latest.cluster,
         timings=latest.timings,
         runs=[run_entries[-1] for run_entries in runs],
-        last_run=last,
+        last_run=last_run,
         trends=trends,
-        expiring_waivers=[waiver for waiver in points.waivers(last) if _expires_soon(waiver.expires, last, soon_days)],
+        expiring_waivers=[
+            waiver for waiver in points.waivers(last_run) if _expires_soon(waiver.expires, last_run, soon_days)
+        ],
         other_clusters=sorted(
             {
                 " ".join(_comparison_key(entry)).strip()
@@ -132,9 +135,9 @@ def read(
         read_errors=[
             *index.problems(),
             *(
-                f"{run_entries.file}: ignored: its start time {run_entries.started} is in the future"
-                for run_entries in all_entries
-                if run_entries not in entries
+                f"{entry.file}: ignored: its start time {entry.started} is in the future"
+                for entry in all_entries
+                if entry not in entries
             ),
         ],
     )
@@ -174,7 +177,11 @@ def _passing_point(subject: TrackedSubject, control: SubjectResult | None) -> Su
 
 
 def _set_verdict_status(trend: Trend) -> None:
-    """Set the status from the verdicts. Runs that could not evaluate the subject do not interrupt a streak."""
+    """Set the trend's status, the run in which that status began, and whether it is a regression.
+
+    The streak consists of the latest runs that all failed, or all did not fail. A failure is new, fixed or accepted
+    only in the first run of a streak. Runs that could not evaluate the subject do not interrupt a streak.
+    """
     last = trend.history[-1]
     if last is None:
         return
@@ -182,17 +189,17 @@ def _set_verdict_status(trend: Trend) -> None:
         trend.status = Status.UNKNOWN
         return
     failing = last.verdict is Verdict.FAIL
-    results = [
+    failed_by_run = [
         (n, p.verdict is Verdict.FAIL) for n, p in enumerate(trend.history) if p and p.verdict is not Verdict.UNKNOWN
     ]
-    last_flip = max((number for number, failed in results if failed is not failing), default=None)
-    streak = [number for number, _ in results if last_flip is None or number > last_flip]
+    run_before_streak = max((number for number, failed in failed_by_run if failed is not failing), default=None)
+    streak = [number for number, _ in failed_by_run if run_before_streak is None or number > run_before_streak]
     trend.since_run_index = streak[0]
-    trend.regressed = failing and last_flip is not None
-    changed = len(streak) == 1 and len(trend.history) > 1
+    trend.regressed = failing and run_before_streak is not None
+    starts_streak = len(streak) == 1 and len(trend.history) > 1
     if failing:
-        trend.status = Status.NEW if changed else Status.STILL_FAILING
-    elif changed and last_flip is not None:
+        trend.status = Status.NEW if starts_streak else Status.STILL_FAILING
+    elif starts_streak and run_before_streak is not None:
         trend.status = Status.ACCEPTED if last.verdict is Verdict.WAIVED else Status.FIXED
     else:
         trend.status = Status.GOOD

@@ -78,27 +78,35 @@ def _may_be_worse(environment: EnvironmentComparison) -> bool:
 
 
 def render(comparison: BaseComparison, width: int = 80, limit: int | None = MAX_DIFFERENCES) -> str:
-    """Return the summary, with at most `limit` paragraphs and as many subjects in each."""
-    current = [
+    """Return the comparison as text: what was compared, a paragraph for each reason of a difference, and the verdict.
+
+    There are at most `limit` paragraphs, and each names at most `limit` objects or services.
+    """
+    compared = [
         environment for environment in comparison.environments if environment.name is not None and environment.touched
     ]
-    workloads = count(sum(environment.workloads for environment in current), "workload")
-    scope = f"{workloads} in {count(len(current), 'environment')}" if len(current) > 1 else workloads
-    scope = scope if current else "the files"
+    workloads = count(sum(environment.workloads for environment in compared), "workload")
+    scope = f"{workloads} in {count(len(compared), 'environment')}" if len(compared) > 1 else workloads
+    scope = scope if compared else "the files"
     lines = [_wrap(f"Compared {scope} with {comparison.base} (merge base {comparison.commit[:8]}).", width)]
-    if known_gaps := sum(environment.known_gaps for environment in current):
+    if known_gaps := sum(environment.known_gaps for environment in compared):
         note = f"Not evaluated, as in the base: {count(known_gaps, 'part')} of the input."
         lines.append(_wrap(f"{note} Audit without --base to see why.", width))
     lines += [_wrap(note, width) for note in _environment_notes(comparison.environments)]
-    has_names = [environment.name for environment in current] != ["."]
+    # The only environment needs no name if it is ".", the whole input.
+    has_names = [environment.name for environment in compared] != ["."]
     groups = _group_by_reason(distinct_differences(comparison))
     for members, names in groups[:limit]:
-        lines += ["", *_describe(members, names if has_names and not members[0].needs_review else [], width, limit)]
+        # A changed setting or source needs review, and belongs to no single environment.
+        shown_names = names if has_names and not members[0].needs_review else []
+        lines += ["", *_describe(members, shown_names, width, limit)]
     if limit is not None and (omitted := sum(len(members) for members, _ in groups[limit:])):
         lines += ["", f"… and {omitted:,} more; --output json lists them all."]
     lines.append("")
-    if known := sum(environment.known_failures for environment in current):
-        note = f"Not counted: {count(known, 'failure')} that the base has too. Audit without --base to see them."
+    if known_failures := sum(environment.known_failures for environment in compared):
+        note = (
+            f"Not counted: {count(known_failures, 'failure')} that the base has too. Audit without --base to see them."
+        )
         lines.append(_wrap(note, width))
     return without_ci_commands("\n".join([*lines, _wrap(headline(comparison), width)]))
 
@@ -110,6 +118,10 @@ def markdown(comparison: BaseComparison) -> str:
 
 
 def _environment_notes(environments: list[EnvironmentComparison]) -> Iterator[str]:
+    """Yield lines that list the environments that are report only, untouched, new, removed or renamed.
+
+    A new environment has no `base_name`, and a removed one has no `name`. The name "." stands for the whole input.
+    """
     pairs = [(environment.base_name, environment.name) for environment in environments]
     notes = {
         "Report only, by the policy": [

@@ -51,12 +51,17 @@ FORMATS: dict[str, Callable[[Comparison], str]] = {"text": text, "markdown": mar
 
 
 def _blocks(comparison: Comparison, syntax: Syntax) -> list[str]:
+    """Return the paragraphs, headings and tables of the comparison, in the markup of `syntax`.
+
+    They show the changed cells, controls and findings, and then the durations of each fault in both runs.
+    """
     escape = syntax.escape
     old_label, new_label = labels = [escape(label) for label in comparison.labels]
     runs = zip(labels, comparison.runs, comparison.started, strict=True)
     blocks = [" ".join(f"{label}: run {run}, {format_time(started)}." for label, run, started in runs)]
 
     def add(title: str, header: Sequence[str], rows: Sequence[Sequence[str]], text_columns: int) -> None:
+        """Add a table with its heading, unless it has no rows."""
         if rows:
             blocks.extend((syntax.heading_format.format(title), syntax.table(header, rows, text_columns)))
 

@@ -38,13 +38,17 @@ _LAYOUTS = (
 
 
 def lines(rows: Sequence[Row], scenarios: Sequence[Scenario], prefix: str, width: int) -> Iterator[Text]:
-    """Yield the lines of the table, without `prefix` in the names. If no layout fits, the columns form two tables."""
+    """Yield the lines of the table in the first layout that fits `width`, without `prefix` in the names.
+
+    If no layout fits, the columns are divided between two tables. A single column is printed in the last layout even if
+    it is too wide. Only the names of gaps, which are the rows for input that was not evaluated, are shortened.
+    """
     names = [one_line(row.name.removeprefix(prefix)) for row in rows]
     service_widths = [len(name) for name, row in zip(names, rows, strict=True) if not row.gap]
-    longest_name = (
+    max_name_width = (
         max(GAP_NAME_WIDTH, *service_widths) if service_widths else max(GAP_NAME_WIDTH, width - GAP_CELLS_WIDTH)
     )
-    names = [_elide(name, longest_name) for name in names]
+    names = [_elide(name, max_name_width) for name in names]
     for layout in _LAYOUTS:
         name_width = INDENT if layout.names_above else max(map(len, [CORNER, *names])) + layout.gap
         widths = [_column_width(rows, scenario, layout) + layout.gap for scenario in scenarios]

@@ -53,7 +53,11 @@ def _repetition(result: Experiment | Load) -> str:
 
 
 def print_results(run: Run, measured: Sequence[Result], console: BufferedConsole, count: int | None = None) -> None:
-    """Print the first `count` of the run's `results` briefly, or without a count all of them with their targets."""
+    """Print the faults and load tests in `measured`, followed by notes on Prometheus and on the probes.
+
+    With a `count`, only that many are printed, and long lines are cut. Without one, all are printed in full, each with
+    its target.
+    """
     if not measured:
         return
     entries: list[tuple[str, str]] = []
@@ -62,9 +66,8 @@ def print_results(run: Run, measured: Sequence[Result], console: BufferedConsole
         entries.append((result.verdict, sentence if count is None else cut(sentence, MAX_ENTRY_LENGTH)))
         if count is None and result.target:
             entries.append(("", result.target))
-    print_list(
-        console, f"Measured ({count:,} of {len(measured):,})" if measured[len(entries) :] else "Measured", entries
-    )
+    has_omitted = len(entries) < len(measured)
+    print_list(console, f"Measured ({count:,} of {len(measured):,})" if has_omitted else "Measured", entries)
     if confirmation := describe_prometheus(run.experiments):
         console.print(confirmation if count is None else cut(confirmation, MAX_ENTRY_LENGTH))
     if probes := describe_probes(*run.experiments):

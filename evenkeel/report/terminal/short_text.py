@@ -64,8 +64,10 @@ def render(
 ) -> str:
     """Return the summary of one run per environment, in at most `MAX_LINES` lines if `width` is 80 or more.
 
-    `brief` omits the controls and faults. `advice` adds all advisory findings beyond that limit, and `all_untested`
-    all that was not tested. `all_command` is how the user gets the long form.
+    Each section starts with its fewest entries, and grows by one entry at a time for as long as the summary fits.
+
+    `brief` omits the controls and faults. `advice` adds all advisory findings beyond that limit, and `all_untested` all
+    that was not tested. `all_command` is how the user gets the long form.
     """
 
     def lines(section: _Section, count: int) -> list[str]:
@@ -75,19 +77,21 @@ def render(
 
     summary = _Summary(runs, brief=brief, advice=advice, all_command=all_command)
     sections = summary.sections()
-    blocks = [lines(section, section.shown) for section in sections]
+    section_lines = [lines(section, section.shown) for section in sections]
 
     def grow(index: int) -> bool:
+        """Show one more entry of a section if it has one and that fits. Return whether it did."""
         section = sections[index]
         if section.shown >= section.total:
             return False
         longer = lines(section, section.shown + 1)
-        if sum(map(len, blocks)) - len(blocks[index]) + len(longer) > MAX_LINES:
+        if sum(map(len, section_lines)) - len(section_lines[index]) + len(longer) > MAX_LINES:
             return False
-        blocks[index] = longer
+        section_lines[index] = longer
         section.shown += 1
         return True
 
+    # In two rounds, each section grows to the size that it wants. Then the sections take turns to fill the rest.
     for turn, (index, section) in product(range(2), enumerate(sections)):
         while section.shown < section.wanted[turn] and grow(index):
             pass
@@ -95,15 +99,15 @@ def render(
     while growing:
         growing = [index for index in growing if grow(index)]
     if all_untested:
-        blocks = [
-            lines(section, section.total) if section.title == weaknesses.UNTESTED_TITLE else block
-            for section, block in zip(sections, blocks, strict=True)
+        section_lines = [
+            lines(section, section.total) if section.title == weaknesses.UNTESTED_TITLE else own_lines
+            for section, own_lines in zip(sections, section_lines, strict=True)
         ]
     if policy := services.policy_advice(runs[0].services, runs[0].plan):  # in full, or it could not be pasted
-        blocks.insert(-1, ["", policy])
+        section_lines.insert(-1, ["", policy])
     if advice:
-        blocks.insert(-1, lines(_Section(summary.print_advice), 0))
-    return "\n".join(line for block in blocks for line in block)
+        section_lines.insert(-1, lines(_Section(summary.print_advice), 0))
+    return "\n".join(line for own_lines in section_lines for line in own_lines)
 
 
 class _Summary:
@@ -172,11 +176,16 @@ class _Summary:
             console.print(_entry(tested))
 
     def _print_environments(self, console: BufferedConsole, count: int) -> None:
+        """Print a table of the first `count` environments, unless there is only one.
+
+        Each row has the verdict, the numbers of workloads and gaps, and for each scenario the number of services that
+        exceed their limit.
+        """
         if len(self.all_runs) == 1:
             return
         shown = self.all_runs[:count]
         all_rows = [row for run in shown for row in rows_of(run)]
-        # Without a limit, no outage would be counted.
+        # A scenario without a limit gets no column, because no service could be over the limit.
         limited = {cell.scenario for row in all_rows for cell in row.cells if cell.allowed_s is not None}
         scenarios = [scenario for scenario in matrix.columns(all_rows) if scenario in limited]
         header = ["verdict", "workloads", "gaps", *(scenario.label for scenario in scenarios)]
@@ -238,9 +247,15 @@ class _Summary:
         print_list(console, _title(fixes_title(self.runs[0]), count, len(self.fixes)), entries)
 
     def _print_controls(self, console: BufferedConsole, count: int) -> None:
-        """Print `count` entries: the title and the first finding of each failed control, and then their remedies."""
+        """Print about `count` entries on the failed controls, and then the ids of those that were left out.
+
+        Each control takes two entries: its title and its first finding. Once all controls have both, each further entry
+        adds the remedy of one control, unless one of `self.fixes` already covers that control.
+        """
         entries = []
         shown = self.failures[: (count + 1) // 2]
+        finding_count = count // 2
+        remedy_count = count - 2 * len(self.failures)
         with_fix = {control for fix in self.fixes for control in fix.controls}
         for number, failure in enumerate(shown):
             control = failure.control
@@ -250,9 +265,9 @@ class _Summary:
                 (wording.short_id(control), _entry(f"{control.title} ({extent})" if extent else control.title))
             )
             [first] = wording.finding_lines(failure.findings[:1], 1) or [control.reason]
-            if first and (number < count // 2 or control.layer == TESTS_LAYER):  # a test's title does not name it
+            if first and (number < finding_count or control.layer == TESTS_LAYER):  # a test's title does not name it
                 entries.append(("", _entry(first)))
-            if control.remedy and control.id not in with_fix and number < count - 2 * len(self.failures):
+            if control.remedy and control.id not in with_fix and number < remedy_count:
                 entries.append(("", _entry(f"→ {control.remedy}")))
         print_list(console, "Failed controls", entries)
         if omitted := [failure.control.id for failure in self.failures[len(shown) :]]:
@@ -274,6 +289,7 @@ class _Summary:
             text.print_advice(console, run)
 
     def _print_end(self, console: BufferedConsole, _: int) -> None:
+        """Print the closing notes, how to see what the summary leaves out, the next command, and the verdict."""
         first = self.runs[0]
         console.print()
         if by_team := teams.describe(self.runs):
@@ -332,7 +348,11 @@ def _notes(
 
 
 def verdict_line(runs: Sequence[Run]) -> Text:
-    """Return the verdict of the runs that gate, and which have it. Unless it is a failure, name what fails too."""
+    """Return the last line of the summary: the overall verdict, and a sentence that explains it.
+
+    Only the environments that gate decide the verdict. If there are several, the sentence names those that have this
+    verdict. Unless the verdict is a failure, the line also names the report-only environments that have failed.
+    """
     gating = [run for run in runs if run.cluster.gates]
     worst = environments.overall_verdict(runs)
     unfinished = next((run for run in runs if run.state is not State.FINISHED), None)
@@ -343,7 +363,7 @@ def verdict_line(runs: Sequence[Run]) -> Text:
         sentence = wording.with_part(gating[0], f"In {names}.")
     else:
         sentence = wording.headline(gating[0]) if gating else "No environment gates."
-    failed = [run for run in runs if not run.cluster.gates and run.summary.verdict is Verdict.FAIL]
-    if gating and failed and worst is not Verdict.FAIL:
-        sentence += f" Failed, but only reported: {environments.list_names(failed)}."
+    failed_report_only = [run for run in runs if not run.cluster.gates and run.summary.verdict is Verdict.FAIL]
+    if gating and failed_report_only and worst is not Verdict.FAIL:
+        sentence += f" Failed, but only reported: {environments.list_names(failed_report_only)}."
     return Text(f"{wording.verdict_label(worst).upper()}  {one_line(sentence)}", STYLES[worst])

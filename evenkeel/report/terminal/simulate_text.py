@@ -68,6 +68,11 @@ def verdict_line(prediction: Prediction) -> str:
 
 
 def _verdict_reasons(prediction: Prediction) -> Iterator[str]:
+    """Yield the phrases that explain the verdict, the most important first, such as "2 services over the limit".
+
+    A blocker is a workload whose pods can't be evicted. One that is `forced` does not block, because the provider
+    deletes its pods after a deadline.
+    """
     if blockers := [blocker for blocker in prediction.blockers if not blocker.forced]:
         certain = sum(not blocker.possible for blocker in blockers)
         workloads = count(certain or len(blockers), "workload")

@@ -98,24 +98,25 @@ def header(run: Run, *, with_environment: bool = True) -> Text:
 
 
 def print_rows(console: BufferedConsole, rows: Sequence[Row], limit: int, *, namespace: bool = True) -> None:
-    """Print the table of the `limit` worst rows, and count the others.
+    """Print the table of the `limit` most important rows, the worst first, and count the others.
 
     `namespace` names the namespace above the table, if all services are in the same one.
     """
     rows = matrix.worst_first(rows)
-    # A gap has a note of its own, and a shared component that fails concerns every service.
-    chosen = sorted(rows, key=lambda row: (row.gap, not (row.shared and row.down_reason), not _fails(row)))
-    chosen_ids = {id(row) for row in chosen[:limit]}
-    shown = [row for row in rows if id(row) in chosen_ids]
+    # A shared component that is down is chosen first, because it concerns every service. Failing rows are next.
+    # A gap, which is input that was not evaluated, is chosen last, because it has a note of its own.
+    by_importance = sorted(rows, key=lambda row: (row.gap, not (row.shared and row.down_reason), not _fails(row)))
+    shown_ids = {id(row) for row in by_importance[:limit]}
+    shown = [row for row in rows if id(row) in shown_ids]
     prefix = matrix.common_namespace(rows)
     if prefix and namespace:
         console.print(f"Namespace {prefix[:-1]}", style="dim")
     for line in matrix_table.lines(shown, matrix.columns(shown), prefix, console.width):
         console.print(line)
-    if omitted := chosen[limit:]:
+    if omitted := by_importance[limit:]:
         gaps = sum(row.gap for row in omitted)
         failing = sum(map(_fails, omitted))
-        kinds = [f"{failing:,} failing"] * bool(failing) + [f"{gaps:,} not evaluated"] * bool(gaps)
+        kinds = [f"{number:,} {kind}" for number, kind in ((failing, "failing"), (gaps, "not evaluated")) if number]
         detail = f" ({', '.join(kinds)})" if kinds else ""
         console.print(f"and {wording.count(len(omitted), 'more row')}{detail}", style="dim")
 

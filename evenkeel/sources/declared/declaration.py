@@ -70,6 +70,7 @@ class Declaration:
                 raise SourceError(f"{place}: environment {name}: {problem}; if it has moved, change this declaration")
 
     def _problems(self, source: DeclaredSource) -> Iterator[str]:
+        """Yield a message for each path of a source that is missing, outside the repository, or of the wrong type."""
         for name in (*source.paths, *source.values):
             if not self.repository.contains(self.repository.root / name):
                 yield f"{name} is outside the repository"
@@ -80,6 +81,7 @@ class Declaration:
             yield f"{source.kustomize} has no kustomization"
         if source.chart and path.is_dir() and not os.path.exists(path / "Chart.yaml"):
             yield f"{source.chart} has no Chart.yaml"
+        # The input of a tool that Evenkeel can't render needs no manifests. It becomes a gap later.
         if not self.repository.contains(path) or files.unrenderable(self.repository, source):
             return
         if source.files and not any(files.applied(self.repository, path, recursive=source.recursive)):

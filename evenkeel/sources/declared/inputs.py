@@ -104,7 +104,9 @@ def outside(repository: Repository, environments: Sequence[Environment]) -> list
             found.update(link for link in links if link not in read and not repository.contains(link))
             for file in (Path(parent, name) for name in names if name.lower().endswith(FILE_SUFFIXES)):
                 if not is_within(file, found) and not was_read(file, read) and _is_deployable(repository, file):
-                    found.add(next(path for path in (*reversed(file.parents), file) if _is_unused(path, in_use)))
+                    from_the_top = (*reversed(file.parents), file)
+                    outermost_unused = next(path for path in from_the_top if _is_unused(path, in_use))
+                    found.add(outermost_unused)
     return sorted(map(repository.label, found))
 
 

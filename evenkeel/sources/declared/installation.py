@@ -94,9 +94,13 @@ class Installation:
         return any(step.images for step in self.prerequisites)
 
     def nodes_by_image(self, nodes: Sequence[Node]) -> dict[str, set[str]]:
-        """Return the names of the nodes on which a pod with each image may ever be scheduled."""
+        """Return the names of the nodes on which a pod with each image may ever be scheduled.
+
+        Prerequisites, which are installed before the application, run on a node of their own. Their DaemonSets,
+        CronJobs and operators may also run on other nodes, wherever their pod specs allow, as the application does.
+        """
         found: dict[str, set[str]] = defaultdict(set)
-        elsewhere = [document for step in self.steps for document in step.documents]
+        on_any_node = [document for step in self.steps for document in step.documents]
         for step in self.prerequisites:
             for image in step.images:
                 found[image].update(node.name for node in nodes if node.is_for_prerequisites)
@@ -104,10 +108,10 @@ class Installation:
             is_operator = step.has_webhook or any(
                 document.kind == "CustomResourceDefinition" for document in step.documents
             )
-            elsewhere += [
+            on_any_node += [
                 document for document in step.documents if is_operator or document.kind in ("DaemonSet", "CronJob")
             ]
-        for document in elsewhere:
+        for document in on_any_node:
             for key, container, parent in _with_image(document.content):
                 # A custom resource has its tolerations beside the image, if anywhere.
                 spec = parent if key in _CONTAINER_FIELDS else {"tolerations": container.get("tolerations")}
@@ -132,7 +136,10 @@ def _eligible_nodes(manifest: Manifest, nodes: Sequence[Node]) -> list[str]:
 
 
 def plan(declaration: Declaration, name: str, in_scope: Callable[[str], bool] = lambda _: True) -> Installation:
-    """Render an environment with its settings for kind. A namespace that is not `in_scope` is only installed.
+    """Return the steps that install an environment on kind, and the namespaces to test there.
+
+    The environment is rendered with its settings for kind. A namespace that is not `in_scope` is installed, but not
+    tested.
 
     Raises:
         SourceError: A source does not exist or is a dump, or the environment has nothing to test.

@@ -141,28 +141,33 @@ class _Renderer:
         return self._clusters[key]
 
     def _unclaimed(self, declared: DeclaredEnvironment, clusters: Mapping[str, Part]) -> Iterator[CoverageGap]:
-        """Yield a gap for each cluster and workload of these sources that belongs to no environment."""
+        """Yield a gap for each cluster and workload that the sources of `declared` install, but no environment audits.
+
+        `clusters` has what the sources install, by destination. An environment claims a workload if it has the same
+        destination, shares a source that installs the workload, and includes its namespace. A remote cluster is a
+        single gap unless some environment has it as its destination and has all of these sources.
+        """
         for destination, part in sorted(clusters.items()):
             claims = [
-                (other, shared)
+                (other, shared_sources)
                 for other in (declared, *self._environments.values())
                 if other.destination == destination
-                and (shared := tuple(source for source in declared.sources if source in other.sources))
+                and (shared_sources := tuple(source for source in declared.sources if source in other.sources))
             ]
-            if destination != LOCAL and not any(shared == declared.sources for _, shared in claims):
+            if destination != LOCAL and not any(shared_sources == declared.sources for _, shared_sources in claims):
                 reason = "GitOps resources install into it; declare an environment with this `destination`"
                 yield CoverageGap(name=f"cluster {destination}", reason=reason)
                 continue
-            left = {(workload.namespace, workload.reference) for workload in part.workloads}
-            for other, shared in claims:
-                if left and (own := self._installed(shared, declared.skip).get(destination)):
-                    left -= {
+            unclaimed = {(workload.namespace, workload.reference) for workload in part.workloads}
+            for other, shared_sources in claims:
+                if unclaimed and (from_shared := self._installed(shared_sources, declared.skip).get(destination)):
+                    unclaimed -= {
                         (workload.namespace, workload.reference)
-                        for workload in own.workloads
+                        for workload in from_shared.workloads
                         if other.has_namespace(workload.namespace)
                     }
             reason = "`namespaces` or `destination` leaves it out; declare an environment for it, which need not gate"
-            for namespace, reference in sorted(left):
+            for namespace, reference in sorted(unclaimed):
                 yield CoverageGap(name=reference, reason=reason, namespaces=(namespace,))
 
     def _destination_gaps(self, declared: DeclaredEnvironment, clusters: Mapping[str, Part]) -> list[CoverageGap]:

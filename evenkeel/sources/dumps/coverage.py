@@ -39,21 +39,27 @@ NAMESPACES_WITHOUT_PODS = frozenset({"kube-public", "kube-node-lease"})
 
 
 def dumped_namespaces(listings: Sequence[Listing], objects: Objects) -> frozenset[str] | None:
-    """Return the namespaces whose pods were dumped, or None if that is all of them."""
+    """Return the namespaces whose pods were dumped, or None if that is all of them.
+
+    A dump does not record what was requested, so this is inferred from its listings, which are the lists that kubectl
+    printed. One list with pods of several namespaces means all namespaces. Otherwise a namespace was dumped if it has
+    pods or an empty list of pods. Such a dump is complete only if it has the pods of kube-system, and no namespace
+    seems to be missing.
+    """
     pod_lists = [listing for listing in listings if listing.is_list and _has_kind(listing, Pod)]
     if any(len({pod.namespace for pod in listing.objects if isinstance(pod, Pod)}) > 1 for listing in pod_lists):
         return None
     with_pods = {pod.namespace for pod in objects[Pod]}
     existing = {namespace.name for namespace in objects.get(Namespace, ())}
-    named = existing | {obj.namespace for of_kind in objects.values() for obj in of_kind}
+    known_namespaces = existing | {obj.namespace for of_kind in objects.values() for obj in of_kind}
     empty_lists = [listing for listing in pod_lists if not listing.objects]
-    dumped = with_pods | {name for listing in empty_lists for name in _names_in_path(listing) & named}
+    dumped = with_pods | {name for listing in empty_lists for name in _names_in_path(listing) & known_namespaces}
     for previous, listing in pairwise(listings):  # `kubectl cluster-info dump` prints pods after ReplicaSets
         if not listing.objects and _has_kind(listing, Pod) and previous.path == listing.path:
             dumped.update(obj.namespace for obj in previous.objects if isinstance(obj, ReplicaSet))
     if "kube-system" not in with_pods:
         return frozenset(dumped)
-    if existing:
+    if existing:  # every cluster has kube-public, so without it the Namespaces are only a selection
         is_complete = "kube-public" in existing and existing <= dumped | NAMESPACES_WITHOUT_PODS
     else:  # `kubectl cluster-info dump --all-namespaces`
         is_complete = len(empty_lists) >= len(NAMESPACES_WITHOUT_PODS)
@@ -75,17 +81,20 @@ def _names_in_path(listing: Listing) -> set[str]:
 
 
 def unreadable_kinds(listings: Sequence[Listing], objects: Objects, has_layout: bool) -> dict[type[Object], str]:
-    """Return why each kind that the dump lacks is unknown.
+    """Return the kinds whose objects are unknown because the dump lacks them, each with the reason.
 
-    Workloads and autoscalers are never among them, so that controls can evaluate the workloads that were dumped. See
-    `missing_autoscalers`, and `consistency.missing_owners`.
+    Workloads are never among them, so that controls can evaluate the workloads that were dumped; see
+    `consistency.missing_owners`. Neither is a custom kind if the dump has CustomResourceDefinitions, but not the one
+    for that kind. `has_layout` says whether the dump is the directory tree of a known tool.
     """
     dumped = {model for listing in listings for model in _kinds(listing)}
-    if not has_layout:  # one that was exported by itself says nothing about the others
-        dumped -= {*REFERENCED_KINDS} - {model for listing in listings if listing.is_list for model in _kinds(listing)}
+    if not has_layout:
+        # A ConfigMap, Secret or ServiceAccount that was exported by itself says nothing about the others of its kind.
+        in_lists = {model for listing in listings if listing.is_list for model in _kinds(listing)}
+        dumped -= {*REFERENCED_KINDS} - in_lists
     if has_every_kind(objects, has_layout):
         dumped |= {kind.model for kind in ALL_KINDS if kind.model is not Secret}
-    dumped |= {kind.model for kind in ALL_KINDS if kind.best_effort}
+    dumped |= {kind.model for kind in ALL_KINDS if kind.best_effort}  # these count as empty if they are missing
     definitions = {definition.name for definition in objects.get(CustomResourceDefinition, ())}
 
     def may_exist(kind: Kind) -> bool:
@@ -114,13 +123,18 @@ def missing_autoscalers(unreadable: Mapping[type[Object], str], objects: Objects
 
 
 def missing_in_namespaces(listings: Sequence[Listing], objects: Objects) -> dict[type[Object], list[str]]:
-    """Return the built-in kinds that were dumped for some namespaces, each with the other namespaces that have pods."""
+    """Return the built-in kinds that were dumped for some namespaces, each with the other namespaces that have pods.
+
+    A list covers the namespaces of its objects, or if it is empty, those that its file's path names. A list with
+    several namespaces or with none is taken to cover the whole cluster. Workloads are left out of the result.
+    """
     known = {obj.namespace for of_kind in objects.values() for obj in of_kind} - {""}
     known |= {namespace.name for namespace in objects.get(Namespace, ())}
     covered: dict[type[Object], set[str]] = defaultdict(set)
     everywhere: set[type[Object]] = set()
     for listing in listings:
-        namespaces = {obj.namespace for obj in listing.objects} - {""} or _names_in_path(listing) & known
+        of_objects = {obj.namespace for obj in listing.objects} - {""}
+        namespaces = of_objects or (_names_in_path(listing) & known)
         for model in _kinds(listing):
             covered[model] |= namespaces
             if len(namespaces) != 1:

@@ -60,7 +60,12 @@ def read_text(file: Path) -> str:
 
 
 def find_dump(paths: Sequence[Path], stdin_text: str | None) -> DumpFiles | None:
-    """Return the files of the dump, or None if the input has no running pods, or is mostly hand-written.
+    """Return the files of the dump that the input holds, or None if the input is not a dump.
+
+    The input is a dump if it has a layout, which is the directory tree that a known tool writes. Without one, it must
+    have more Running or Pending pods than hand-written workloads, and each hand-written file must be beside a file with
+    pods. A Git repository is never a dump, and neither is a directory without a layout that has a chart or a
+    kustomization.
 
     Raises:
         LimitError: A file is too large.
@@ -103,7 +108,11 @@ def find_dump(paths: Sequence[Path], stdin_text: str | None) -> DumpFiles | None
 
 
 def exported_files(files: Sequence[Path], top: Path) -> DumpFiles:
-    """Return those files of a repository that a dump wrote, if one of them has running pods."""
+    """Return those files of a repository that a dump wrote, if one of them has running pods.
+
+    These are the files of a known tool's directory layout around the pods, and all lists that were exported from a
+    cluster. Such a list has a `resourceVersion`, and also a `uid` if it has workloads.
+    """
     with_pods = [file for file in files if _POD_PHASE.search(_text_or_empty(file))]
     directories = {parent for file in with_pods for parent in file.parents if parent.is_relative_to(top)}
     dump = DumpFiles()
@@ -112,7 +121,10 @@ def exported_files(files: Sequence[Path], top: Path) -> DumpFiles:
         dump.has_layout = True
     for file in files if with_pods else ():
         text = _text_or_empty(file) if file not in dump.objects else ""
-        if _LIST.search(text) and (_UID.search(text) or not _WORKLOAD.search(text)) and "resourceVersion" in text:
+        is_exported_list = (
+            _LIST.search(text) and (_UID.search(text) or not _WORKLOAD.search(text)) and "resourceVersion" in text
+        )
+        if is_exported_list:
             dump.objects[file] = file.relative_to(top)
     return dump
 
@@ -134,7 +146,11 @@ def _count_manifests(text: str, pod_count: int) -> int:
 
 
 def _layout_roots(directory: Path, depth: int) -> Iterator[tuple[Path, layouts.Layout]]:
-    """Yield the roots of known layouts. One that a repository keeps in a subdirectory is a test fixture."""
+    """Yield each directory that a known dump tool wrote, with its layout, at most `depth` levels below `directory`.
+
+    A dump inside a repository is taken for a test fixture. The search therefore does not descend from a directory that
+    has `.git` or YAML files, and yields nothing from one whose other subdirectories have hand-written manifests.
+    """
     for layout in LAYOUTS:
         if any(next(directory.glob(marker), None) for marker in layout.markers):
             yield directory, layout
@@ -147,8 +163,8 @@ def _layout_roots(directory: Path, depth: int) -> Iterator[tuple[Path, layouts.L
             for path in subdirectories
             if path.name not in FIXTURE_DIRECTORIES and not path.is_symlink()
         }
-        others = (file for path in subdirectories if not roots.get(path) for file in _files(path))
-        if any(roots.values()) and not any(map(_is_hand_written, others)):
+        other_files = (file for path in subdirectories if not roots.get(path) for file in _files(path))
+        if any(roots.values()) and not any(map(_is_hand_written, other_files)):
             yield from (root for of_path in roots.values() for root in of_path)
 
 

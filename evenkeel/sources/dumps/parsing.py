@@ -101,20 +101,28 @@ def _json_item_lines(text: str, document: JsonValue) -> list[int]:
 
 
 def _yaml_listings(text: str, first: int, file: str, path: Path) -> Iterator[Listing]:
-    """Yield the list in one document. Its items are parsed one by one, because the whole may be too large for that."""
-    items = None if _YAML_ALIAS.search(text) else _YAML_ITEMS.search(text)
-    after_items = items and _YAML_AFTER_ITEMS.search(text, items.end())
-    end = after_items.end() if after_items else len(text)
+    """Yield the listing of one YAML document, which starts at line `first` of `file`.
+
+    A whole List may be too large to parse. Its `items` are therefore cut out of the text and parsed one by one, unless
+    the document has YAML aliases, which may refer from one item to another.
+    """
+    items_key = None if _YAML_ALIAS.search(text) else _YAML_ITEMS.search(text)
+    after_items = items_key and _YAML_AFTER_ITEMS.search(text, items_key.end())
+    items_end = after_items.end() if after_items else len(text)
+    without_items = f"{text[: items_key.end()]}{text[items_end:]}" if items_key else text
     try:
-        documents = list(load_documents(f"{text[: items.end()]}{text[end:]}" if items else text, first))
+        documents = list(load_documents(without_items, first))
     except yaml.YAMLError as error:
         yield _broken(yaml_problem(error, file, "", first), path)
         return
     for document, line in documents:
         listing = _listing(document, line, [], file, path)
         is_of_other_kind = listing.kind is None and unstructured.text(document, "kind") not in ("", "List")
-        if items and not is_of_other_kind:
-            _add_yaml_items(listing, text[items.end() : end], first + text.count("\n", 0, items.end()), file)
+        if items_key and not is_of_other_kind:
+            _add_yaml_items(
+                listing, text[items_key.end() : items_end], first + text.count("\n", 0, items_key.end()), file
+            )
+            # kubectl prints `apiVersion` before the items, and `kind` after them.
             if unstructured.text(document, "apiVersion") and not unstructured.text(document, "kind"):
                 listing.problems.append(Problem(file=file, line=line, message="the List is cut off: it has no kind"))
         yield listing
@@ -140,15 +148,22 @@ def _broken(problem: Problem, path: Path) -> Listing:
 
 
 def _listing(document: Any, line: int, item_lines: list[int], file: str, path: Path) -> Listing:
+    """Return the objects of a parsed document, which is a Kubernetes List, a bare array of objects, or one object.
+
+    If the document does not say which kind it holds, the kind is guessed from `path`. `item_lines` has the line of each
+    item. If it does not match the items, all get the `line` of the document.
+    """
     kind_name = unstructured.text(document, "kind")
-    is_list = isinstance(document, dict) and "items" in document and (not kind_name or kind_name.endswith("List"))
-    if not is_list and not isinstance(document, list):
+    is_list_object = (
+        isinstance(document, dict) and "items" in document and (not kind_name or kind_name.endswith("List"))
+    )
+    if not is_list_object and not isinstance(document, list):
         listing = Listing(path, None if kind_name else _kind_in_path(path), is_list=False)
         _add_object(listing, document, file, line)
         return listing
-    items = document["items"] if is_list else document
+    items = document["items"] if is_list_object else document
     items = items if isinstance(items, list) else []
-    if not all(isinstance(item, dict) and "metadata" in item for item in items) and not is_list:
+    if not all(isinstance(item, dict) and "metadata" in item for item in items) and not is_list_object:
         return Listing(path, is_list=False)  # such as the error messages of a collector
     if kind_name in ("", "List"):
         listing = Listing(path, _kind_in_path(path))

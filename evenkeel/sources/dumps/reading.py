@@ -80,7 +80,11 @@ def _listings(files: detection.DumpFiles, stdin_text: str | None) -> Iterator[Li
 
 
 def _distinct_objects(listings: Sequence[Listing]) -> tuple[dict[type[Object], list[Object]], list[Problem]]:
-    """Return the last copy of each object by kind, and the problems, including one if clusters are mixed."""
+    """Return the last copy of each object by kind, and the problems of the listings.
+
+    If a long-lived object, such as a Node, occurs with two different uids, the dumps of two clusters seem to be mixed.
+    That adds one more problem.
+    """
     problems = [problem for listing in listings for problem in listing.problems]
     if sum(len(listing.objects) for listing in listings) + len(problems) > MAX_OBJECTS.value:
         raise MAX_OBJECTS.exceeded("the dump has more than")
@@ -108,15 +112,23 @@ def _snapshot(
     objects: dict[type[Object], list[Object]],
     problems: list[Problem],
 ) -> Snapshot:
-    namespaces = coverage.dumped_namespaces(listings, objects)
+    """Return the snapshot of a dump, in which all that was not dumped is unknown instead of absent.
+
+    A kind that the dump lacks is marked as unreadable. One that it lacks only in part is a problem instead,
+    unless pods need it to start, like a ConfigMap.
+
+    Workloads and namespaces whose pods were not dumped are left out, because they would seem to be down.
+    """
+    namespaces = coverage.dumped_namespaces(listings, objects)  # None if all were dumped
     unreadable = coverage.unreadable_kinds(listings, objects, files.has_layout)
     missing = list(coverage.missing_autoscalers(unreadable, objects))
     if not coverage.has_every_kind(objects, files.has_layout):
-        for model, others in coverage.missing_in_namespaces(listings, objects).items():
+        for model, other_namespaces in coverage.missing_in_namespaces(listings, objects).items():
             if model in coverage.REFERENCED_KINDS:
                 unreadable.setdefault(model, "the dump has only those of some namespaces")
             else:
-                missing += (coverage.not_dumped(model, namespace) for namespace in others)
+                missing += (coverage.not_dumped(model, namespace) for namespace in other_namespaces)
+    # Missing autoscalers are in `missing` instead, so that controls can still evaluate the dumped workloads.
     unreadable = {model: reason for model, reason in unreadable.items() if model not in coverage.AUTOSCALER_KINDS}
     as_dumped = Snapshot(objects, source="dump", unreadable=unreadable)
     consistency.fill_in_statuses(as_dumped)
@@ -124,7 +136,7 @@ def _snapshot(
     problems = [*problems, *consistency.wrong_pod_counts(as_dumped)]
     without_pods = consistency.workloads_without_pods(as_dumped, namespaces)
     problems += (consistency.pods_problem(workload, "its pods are not in the dump") for workload in without_pods)
-    left_out = set(map(id, consistency.with_their_services(without_pods)))
+    left_out_ids = set(map(id, consistency.with_their_services(without_pods)))
     gaps = [
         *_incomplete(unreadable, missing, namespaces),
         *map(_problem_gap, problems),
@@ -137,7 +149,7 @@ def _snapshot(
         model: [
             obj
             for obj in of_kind
-            if id(obj) not in left_out and (namespaces is None or not obj.namespace or obj.namespace in namespaces)
+            if id(obj) not in left_out_ids and (namespaces is None or not obj.namespace or obj.namespace in namespaces)
         ]
         for model, of_kind in objects.items()
         if model is not Node or Node not in unreadable

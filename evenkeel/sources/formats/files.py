@@ -47,7 +47,8 @@ def applied(repository: Repository, path: Path, *, recursive: bool = False) -> I
     for file in found:
         with suppress(SourceError, yaml.YAMLError):  # such a file becomes a gap
             text = plain.read_text(repository, file)
-            if not all(key.search(text) for key in _KIND_AND_METADATA):
+            is_obvious_manifest = all(key.search(text) for key in _KIND_AND_METADATA)
+            if not is_obvious_manifest:  # it is parsed only if a search of its text can't rule out an object
                 if not may_spell_type_keys(text):
                     continue
                 if (parsed_entries := parsed_entries + count_entries(text)) > MAX_YAML_ENTRIES.value:

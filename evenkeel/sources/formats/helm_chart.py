@@ -86,12 +86,18 @@ def _render_declared(repository: Repository, declared: DeclaredSource) -> Render
 
 
 def _variant_files(repository: Repository, directory: Path, file_names: Sequence[str]) -> Iterator[tuple[str, Path]]:
+    """Yield each alternative values file of a chart, with the name of its variant: `prod` for `values-prod.yaml`.
+
+    A file beside Chart.yaml counts if it is named like a values file or an environment, or if most of its keys are
+    among the chart's defaults. Every YAML or JSON file in a subdirectory such as `values` or `envs` counts too.
+    """
     default_keys = _top_level_keys(repository, directory / "values.yaml")
     for name in file_names:
         if not name.lower().endswith(FILE_SUFFIXES) or name in _CHART_FILES:
             continue
         keys = _top_level_keys(repository, directory / name)
-        if "$schema" in keys or keys >= {"type", "properties"} or keys >= {"required", "properties"}:
+        is_json_schema = "$schema" in keys or keys >= {"type", "properties"} or keys >= {"required", "properties"}
+        if is_json_schema:
             continue
         if match := _VARIANT_FILE.fullmatch(Path(name).stem):
             yield match["suffix"] or match["prefix"], directory / name

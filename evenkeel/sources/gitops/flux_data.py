@@ -71,7 +71,10 @@ def _decode(value: Any) -> str | None:
 
 
 def _generated_data(namespace: str, name: str, context: Context) -> Data | None:
-    """Return the keys of a Secret that Sealed Secrets or the External Secrets Operator creates."""
+    """Return the keys of a Secret that a SealedSecret or an ExternalSecret creates, or None if none creates it.
+
+    All values are unknown. The keys are incomplete if `dataFrom` or `templateFrom` may add further ones.
+    """
     for document in context.documents:
         if document.kind not in {"SealedSecret", "ExternalSecret"} or document.namespace not in {namespace, ""}:
             continue

@@ -64,11 +64,14 @@ def is_helmfile(repository: Repository, file: Path) -> bool:
 
 
 def read_outline(repository: Repository, path: Path) -> Outline:
-    """Return the outline of a Helmfile or of a `helmfile.d`. A template in a path matches any name."""
+    """Return the outline of a Helmfile or of a `helmfile.d`, following its `bases` and nested `helmfiles`.
+
+    Comments are ignored, and each template action is replaced with `*`, so that in a path it matches any name.
+    """
     outline = Outline()
-    pending = sorted(file for file in path.glob("*") if file.name.endswith(SUFFIXES)) if path.is_dir() else [path]
+    top_files = sorted(file for file in path.glob("*") if file.name.endswith(SUFFIXES)) if path.is_dir() else [path]
     # The paths in a base are relative to the Helmfile that includes it.
-    queue = [(file, file.parent) for file in pending]
+    queue = [(file, file.parent) for file in top_files]
     while queue:
         file, directory = queue.pop(0)
         if file in outline.states:
@@ -79,10 +82,12 @@ def read_outline(repository: Repository, path: Path) -> Outline:
             name for name in _keys(_block(text, "environments")) if name not in outline.environments
         ]
         queue += [(base, directory) for base in _files(repository, directory, _block(text, "bases"))]
-        nested = _NESTED.findall(_block(text, "helmfiles"))
-        named = _files(repository, directory, " ".join(map(" ".join, nested)))
+        nested_entries = _NESTED.findall(_block(text, "helmfiles"))
+        nested_files = _files(repository, directory, " ".join(map(" ".join, nested_entries)))
         queue += [
-            (named_file, named_file.parent) for named_file in named if _STATE_KEY.search(_read(repository, named_file))
+            (nested_file, nested_file.parent)
+            for nested_file in nested_files
+            if _STATE_KEY.search(_read(repository, nested_file))
         ]
         outline.values.update(_files(repository, directory, text))
         outline.charts.update(_charts(repository, directory, text))

@@ -143,28 +143,33 @@ def _gap(name: str, namespace: str, location: Location, reason: str) -> Coverage
 
 
 def _render_release(helmfile: Helmfile, release: _Release) -> Rendered:
+    """Return the objects of one release, with a gap if it can't be rendered or depends on unknown values.
+
+    Evenkeel runs Helm itself where it can. It runs `helmfile template` instead if helmfile has to make the chart,
+    changes the chart or its output, or passes further values or options to Helm.
+    """
     repository, fields = helmfile.repository, release.fields
     name = text(fields, "name")
     location = _location(repository, release)
     layers = [_without_remote(layer) for key in ("values", "secrets") for layer in mappings(fields, key)]
     assigned = [*mappings(fields, "set"), *mappings(fields, "setString")]
-    by_name = [
+    assigned_by_last_key = [
         {text(assignment, "name").rpartition(".")[2]: _without_remote(assignment.get("value"))}
         for assignment in assigned
     ]
     result = Rendered()
-    merged: Manifest = reduce(merge, [*layers, *by_name], {})
-    reasons = [unresolved.REASON] if unresolved.has_undecidable_values(merged) else []
+    merged: Manifest = reduce(merge, [*layers, *assigned_by_last_key], {})
+    gap_reasons = [unresolved.REASON] if unresolved.has_undecidable_values(merged) else []
     try:
         chart = _locate_chart(helmfile, release)
         result.inputs |= {chart} if chart and repository.contains(chart) else set()
         settings = (fields, release.state, mapping(release.state, "helmDefaults"))
-        is_changed = any(setting.get(key) for setting in settings for key in _CHANGES_TO_CHART)
-        has_options = any(assignment.get("file") for assignment in assigned) or any(
+        changes_chart = any(setting.get(key) for setting in settings for key in _CHANGES_TO_CHART)
+        has_helm_options = any(assignment.get("file") for assignment in assigned) or any(
             argument.startswith(("--set", "--values", "-f", "--post-renderer"))
             for argument in texts(release.state, "helmDefaults.args")
         )
-        if chart is None or is_changed or has_options:
+        if chart is None or changes_chart or has_helm_options:
             result.extend(_template(helmfile, release, location, chart))
         else:
             helm_release = helm.Release(
@@ -180,14 +185,19 @@ def _render_release(helmfile: Helmfile, release: _Release) -> Rendered:
             )
             result.extend(helm.render(repository, helm_release))
     except SourceError as error:
-        reasons.append(str(error))
-    if reasons:
-        result.gaps.append(_gap(name, release.namespace, location, "; ".join(reasons)))
+        gap_reasons.append(str(error))
+    if gap_reasons:
+        result.gaps.append(_gap(name, release.namespace, location, "; ".join(gap_reasons)))
     return result
 
 
 def _locate_chart(helmfile: Helmfile, release: _Release) -> Path | None:
-    """Return the chart, or None if helmfile makes one: of a Git repository, manifests or a kustomization."""
+    """Return the directory or archive of a release's chart, or None if helmfile has to make the chart.
+
+    The release names an OCI URL, `ALIAS/NAME` in one of the Helmfile's `repositories`, or a local path. A local
+    directory takes precedence over an alias. helmfile makes a chart from any other URL, such as that of a Git
+    repository, and from a directory of manifests or a kustomization.
+    """
     repository = helmfile.repository
     reference, version = text(release.fields, "chart"), text(release.fields, "version")
     if reference.startswith("oci://"):
@@ -197,13 +207,13 @@ def _locate_chart(helmfile: Helmfile, release: _Release) -> Path | None:
     if "://" in reference or "::" in reference:
         return None
     alias, _, name = reference.partition("/")
-    source = next(
+    chart_repository = next(
         (candidate for candidate in mappings(release.state, "repositories") if text(candidate, "name") == alias), None
     )
-    if source is not None and not os.path.isdir(release.file.parent / reference):
-        url = text(source, "url")
+    if chart_repository is not None and not os.path.isdir(release.file.parent / reference):
+        url = text(chart_repository, "url")
         return charts.locate(
-            repository, f"oci://{url}" if source.get("oci") and "://" not in url else url, name, version
+            repository, f"oci://{url}" if chart_repository.get("oci") and "://" not in url else url, name, version
         )
     path = helmfile.original(helmfile.copy / repository.label(release.file.parent) / reference)
     if not os.path.exists(path):

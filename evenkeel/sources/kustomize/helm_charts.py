@@ -35,7 +35,10 @@ def local_paths(kustomization: Kustomization, entry: Manifest) -> list[str]:
 
 
 def render(repository: Repository, kustomization: Kustomization, index: int, namespace: str) -> Rendered:
-    """Return the objects of the entry at `index`. `namespace` is the one that the kustomizations set.
+    """Return the objects of the `helmCharts` entry at `index`. `namespace` is the one that the kustomizations set.
+
+    Values apply in the order `valuesFile`, `valuesInline`, `additionalValuesFiles`, and later ones win. With
+    `valuesMerge: replace`, the inline values replace `valuesFile`. With `valuesMerge: merge`, they come first.
 
     Raises:
         SourceError: The chart can't be found or rendered.
@@ -46,9 +49,8 @@ def render(repository: Repository, kustomization: Kustomization, index: int, nam
         raise SourceError("a values file of a chart is a URL; copy it into the repository")
     files = [repository.resolve(kustomization.directory, path) for path in _values_paths(entry)]
     values = [_read_values(repository, file) for file in files]
-    editable = HelmValues(kustomization.location_of(), chart, ("helmCharts", index, "valuesInline"))
     if inline := entry.get("valuesInline"):
-        main_count = 1 if entry.get("valuesFile") else 0
+        main_count = 1 if entry.get("valuesFile") else 0  # `values` begins with the main file, if there is one
         if entry.get("valuesMerge") == "replace":
             values[:main_count] = [inline]
         elif entry.get("valuesMerge") == "merge":  # the file wins, and by default that is the chart's own
@@ -56,6 +58,8 @@ def render(repository: Repository, kustomization: Kustomization, index: int, nam
             values = [inline, *defaults, *values]
         else:
             values.insert(main_count, inline)
+    # `editable` is where a fix would set a value: the inline values, or the last file if that overrides them.
+    editable = HelmValues(kustomization.location_of(), chart, ("helmCharts", index, "valuesInline"))
     if files and (entry.get("additionalValuesFiles") or not inline):
         editable = HelmValues(Location(files[-1]), chart)
     release = helm.Release(

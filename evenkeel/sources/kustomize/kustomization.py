@@ -242,6 +242,10 @@ def _rename_field(entry: Any, name: str, rename: Rename) -> Manifest:
 
 
 def _rename_generator_files(entry: Any, rename: Rename) -> Manifest:
+    """Return a ConfigMap or Secret generator with new names for its files. A file that is renamed to None is left out.
+
+    `env` is merged into `envs`. Each entry of `files` becomes `KEY=NEW_NAME`, so that its key stays the same.
+    """
     generator = respell(entry, ["files", "envs", "env"])
     env_files = texts(generator, "envs")
     if env_file := generator.pop("env", None):
@@ -254,7 +258,8 @@ def _rename_generator_files(entry: Any, rename: Rename) -> Manifest:
             key, _, path = source.rpartition("=")
             if name := rename(path):
                 generator["files"].append(f"{key or Path(path).name}={name}")
-    if len(generator.get("envs") or ()) + len(generator.get("files") or ()) < len(env_files) + len(sources):
+    kept_count = len(generator.get("envs") or ()) + len(generator.get("files") or ())
+    if kept_count < len(env_files) + len(sources):
         # A Secret's type demands keys, which may be in the file that was left out.
         generator = respell(generator, ["type"])
         generator.pop("type", None)

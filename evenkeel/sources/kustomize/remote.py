@@ -36,6 +36,10 @@ _MAX_CHECKOUT_FACTOR = 8  # a kustomization uses a small part of its repository
 def fetch(repository: Repository, entry: str) -> tuple[Repository, Path]:
     """Return the downloaded tree that holds a remote file or directory, and its path in there.
 
+    An HTTP URL with no sign of Git is first tried as a single file. If that fails and it is not named like a manifest,
+    it is cloned like any other address. For example, `github.com/org/repo//deploy?ref=v1` is the directory `deploy` of
+    `org/repo` at the revision `v1`.
+
     Raises:
         SourceError: Downloads are not allowed, in which case the message is `NOT_FETCHED`, or the download failed.
     """

@@ -126,7 +126,12 @@ class _Directory:
         tree.kustomizations[self.name] = {}
 
     def stage(self, documents: list[Document]) -> str:
-        """Stage the kustomization, and return the path by which another one includes it."""
+        """Copy the kustomization and its files into the tree, and return the path by which another one includes it.
+
+        `documents` become additional resources, and so do the rendered `helmCharts`. A resource, generator or validator
+        that can't be read is left out and recorded as a gap. A component or transformer that can't be read raises
+        `SourceError`, because it could change any object.
+        """
         source = self.source
         self.tree.origins[f"{self.name}/kustomization.yaml"] = self._origin(source.location_of())
         self._record_input(source.directory)

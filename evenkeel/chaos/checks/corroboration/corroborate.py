@@ -46,9 +46,9 @@ def corroborate(
     kinds = {errors.name(rule): rule.target for rule in rules}
     healthy_s = None if period.healthy is None else period.since(period.healthy)
     # Others share the API server, and a fault on an application's pods is not to blame for its errors.
-    of_api = {errors.name(rule) for rule in rules if rule.all.startswith("apiserver_")}
-    concerned = [seen for seen in statements if not (metrics.only_pods and seen.name in of_api)]
-    checks = [recovery(concerned, only_pods=metrics.only_pods), agreement(statements, kinds, measured, healthy_s)]
+    api_errors = {errors.name(rule) for rule in rules if rule.all.startswith("apiserver_")}
+    relevant = [seen for seen in statements if not (metrics.only_pods and seen.name in api_errors)]
+    checks = [recovery(relevant, only_pods=metrics.only_pods), agreement(statements, kinds, measured, healthy_s)]
     return Corroboration(source=metrics.source, observations=statements), checks
 
 
@@ -67,7 +67,12 @@ def observations(metrics: Metrics, rules: Sequence[ErrorRatio]) -> list[Promethe
 
 
 def recovery(statements: Sequence[PrometheusObservation], *, only_pods: bool = False) -> Check:
-    """Check that Prometheus also shows a full recovery. If a fault hit `only_pods`, it must show them Ready."""
+    """Check that Prometheus also shows a full recovery.
+
+    Each statement is the verdict on one kind of metric, such as Ready pods. The check fails if any statement fails, and
+    passes if at least one passes. After a fault that hit `only_pods`, every statement about Ready pods must pass too.
+    In any other case the check is not applicable.
+    """
     if failed := [statement for statement in statements if statement.verdict == FAIL]:
         return Check(name=RECOVERY_CHECK, verdict=FAIL, message=_describe(failed))
     passed = [statement.name for statement in statements if statement.verdict == PASS]
@@ -91,6 +96,10 @@ def agreement(
 ) -> Check:
     """Return an informational check on whether Prometheus and the prober agree. The prober decides the verdict.
 
+    A statement about failed requests is compared with the probes of the same requests. They disagree if only one side
+    saw failures, unless the probes' outage was too short for Prometheus to see. Any other statement disagrees if it
+    shows the recovery later than the cluster's API did.
+
     `kinds` maps the name of a statement to the kind of target whose requests it counts. `healthy_s` is the seconds from
     the injection until the cluster was healthy.
     """
@@ -105,11 +114,11 @@ def agreement(
             failed = sum(target.failed for target in probed)
             sent = sum(target.requests for target in probed)
             worst = max(probed, key=lambda target: target.longest_outage_s)
-            missed = (
-                worst.longest_outage_s - worst.error_bar_s > statement.resolution_s
-                and statement.first_failure_s is None
-            )
-            if missed or (statement.first_failure_s is not None and not failed):
+            prometheus_saw_failures = statement.first_failure_s is not None
+            was_long_enough_to_see = worst.longest_outage_s - worst.error_bar_s > statement.resolution_s
+            missed_by_prometheus = was_long_enough_to_see and not prometheus_saw_failures
+            missed_by_probes = prometheus_saw_failures and not failed
+            if missed_by_prometheus or missed_by_probes:
                 disagreements.append(
                     f"{statement.name}: {failed} of {sent} probes failed, longest outage "
                     f"{worst.longest_outage_s:.2f} s ± {worst.error_bar_s:.2f}; Prometheus: {statement.message}"

@@ -41,36 +41,42 @@ def last_request(period: QueryPeriod, rule: ErrorRatio) -> float:
 
 
 def evaluate(period: QueryPeriod, rule: ErrorRatio, counts: ErrorCounts) -> PrometheusObservation:
-    """Compare the share of failures after the recovery with the rule's threshold."""
+    """Return a statement on whether the share of failed requests is at most `rule.max_ratio` again.
+
+    Only the last `counts.window_s` seconds of requests decide the verdict, which is unknown if there were none. The
+    message also gives the number of all failures since the injection.
+    """
     interval_s, window, total, recent_total = counts.interval_s, counts.window_s, counts.total, counts.recent_total
     increases = sorted(
         (step for series in counts.failed for step in counter_increases(series, period.injected)),
         key=lambda step: step.at,
     )
     first, last = (increases[0].at, increases[-1].at) if increases else (None, None)
-    count = sum(step.amount for step in increases)
+    all_failures = sum(step.amount for step in increases)
     end = last_request(period, rule)
     if period.healthy is not None and end - period.healthy < window:
         # Failures from before the cluster was healthy do not show that it still fails.
         recent = [step for step in increases if (step.previous_sample_at or step.at) >= period.healthy]
     else:
         recent = [step for step in increases if step.at > end - window]
-    failures = sum(step.amount for step in recent)
-    of_total = f" of {total:.0f}" if count <= total else ""
-    message = f"{count:.0f}{of_total} requests failed"
+    recent_failures = sum(step.amount for step in recent)
+    of_total = f" of {total:.0f}" if all_failures <= total else ""
+    message = f"{all_failures:.0f}{of_total} requests failed"
     if first is not None and last is not None:
         message += f", seen from {period.format_time(first, interval_s)} to {period.format_time(last, interval_s)}"
     verdict = UNKNOWN
     if recent_total < 1:
         message += f"; no request in the last {window:.0f} s"
-    elif failures > recent_total:
+    elif recent_failures > recent_total:
         # `increase()` misses requests with a new status, and whole scrapes may be missing. There were at most as many
         # requests as both together.
-        verdict = FAIL if failures / (failures + recent_total) > rule.max_ratio else PASS
-        message += f"; afterwards {failures:.0f} in {window:.0f} s, more than the requests that Prometheus knows of"
+        verdict = FAIL if recent_failures / (recent_failures + recent_total) > rule.max_ratio else PASS
+        message += (
+            f"; afterwards {recent_failures:.0f} in {window:.0f} s, more than the requests that Prometheus knows of"
+        )
     else:
-        verdict = FAIL if failures / recent_total > rule.max_ratio else PASS
-        share = f"{failures / recent_total:.2%} of {recent_total:.0f} in {window:.0f} s"
+        verdict = FAIL if recent_failures / recent_total > rule.max_ratio else PASS
+        share = f"{recent_failures / recent_total:.2%} of {recent_total:.0f} in {window:.0f} s"
         message += f"; afterwards {share}, threshold {rule.max_ratio:.2%}"
     recovered_at = last if verdict == PASS else None
     return period.statement(name(rule), query(rule), verdict, message, interval_s, first, recovered_at)

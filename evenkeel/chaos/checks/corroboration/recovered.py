@@ -27,8 +27,9 @@ def targets(
 ) -> PrometheusObservation:
     """Check that each job has as many scrape targets up as before. They are counted, because pods get replaced.
 
-    After a fault that hit `only_pods_of` some workloads, the targets on nodes and in other pods may stay down. Pods
-    beyond the desired number of the `workloads`, such as one that was terminating already, need not come back.
+    If the fault hit only the pods of some applications, `only_pods_of` has those, and all other scrape targets may stay
+    down. Pods beyond the desired number of the `workloads`, such as one that was terminating already, need not come
+    back. The message of a pass also says which targets were down in between.
     """
     interval_s = scrape_interval(period.up_series)
     before = _distinct(series for series in period.up_series if _was_up(series, period.injected, interval_s or 0.0))
@@ -37,34 +38,35 @@ def targets(
         if interval_s is None:
             message = "no samples from the time of the experiment: is this the right Prometheus?"
         return period.statement(TARGETS_STATEMENT, UP_METRIC, UNKNOWN, message)
-    counted = [series for series in period.up_series if not _is_elsewhere(series, only_pods_of)]
+    relevant = [series for series in period.up_series if not _is_elsewhere(series, only_pods_of)]
     surplus = [series for workload in workloads for series in _of_surplus_pods(before, workload)]
-    removed = [series for series in surplus if series.times[-1] <= period.recent_since(interval_s)]
-    needed = (series for series in before if not _is_elsewhere(series, only_pods_of) and series not in removed)
+    ended_surplus = [series for series in surplus if series.times[-1] <= period.recent_since(interval_s)]
+    needed = (series for series in before if not _is_elsewhere(series, only_pods_of) and series not in ended_surplus)
     expected = Counter(series.labels.get("job", "") for series in needed)
-    up_now = _distinct(series for series in counted if series.times_up(period.recent_since(interval_s)))
+    up_now = _distinct(series for series in relevant if series.times_up(period.recent_since(interval_s)))
     current = Counter(series.labels.get("job", "") for series in up_now)
-    missing = [f"{job} {current[job]} of {count}" for job, count in sorted(expected.items()) if current[job] < count]
-    lost = {}
+    incomplete_jobs = [
+        f"{job} {current[job]} of {count}" for job, count in sorted(expected.items()) if current[job] < count
+    ]
+    downtimes = {}
     for series in before:
         if downtime := find_absence(series.times, [value == 1 for value in series.values], period.injected):
-            lost[f"{series.labels.get('job', '')} {_location(series)}".strip()] = downtime
-    first = min((downtime.missing_at for downtime in lost.values()), default=None)
-    if missing:
-        return period.statement(
-            TARGETS_STATEMENT, UP_METRIC, FAIL, f"not all up again: {join_truncated(missing)}", interval_s, first
-        )
-    if first is None:
+            downtimes[f"{series.labels.get('job', '')} {_location(series)}".strip()] = downtime
+    first_down_at = min((downtime.missing_at for downtime in downtimes.values()), default=None)
+    if incomplete_jobs:
+        message = f"not all up again: {join_truncated(incomplete_jobs)}"
+        return period.statement(TARGETS_STATEMENT, UP_METRIC, FAIL, message, interval_s, first_down_at)
+    if first_down_at is None:
         message = f"all {len(before)} up throughout, as far as scrapes every {interval_s:.1f} s can tell"
         return period.statement(TARGETS_STATEMENT, UP_METRIC, PASS, message, interval_s)
-    message = f"{len(lost)} of {len(before)} were down ({join_truncated(sorted(lost))}), "
-    message += f"first seen {period.format_time(first, interval_s)}"
+    message = f"{len(downtimes)} of {len(before)} were down ({join_truncated(sorted(downtimes))}), "
+    message += f"first seen {period.format_time(first_down_at, interval_s)}"
     recovered_at = max(
-        (downtime.recovered_at for downtime in lost.values() if downtime.recovered_at is not None), default=None
+        (downtime.recovered_at for downtime in downtimes.values() if downtime.recovered_at is not None), default=None
     )
     if recovered_at is not None:
         message += f"; as many up as before {period.format_time(recovered_at, interval_s)}"
-    return period.statement(TARGETS_STATEMENT, UP_METRIC, PASS, message, interval_s, first, recovered_at)
+    return period.statement(TARGETS_STATEMENT, UP_METRIC, PASS, message, interval_s, first_down_at, recovered_at)
 
 
 def readiness(period: QueryPeriod, workload: ReadyPods) -> PrometheusObservation:
@@ -86,7 +88,11 @@ def readiness(period: QueryPeriod, workload: ReadyPods) -> PrometheusObservation
 def _ready(
     period: QueryPeriod, query: str, interval_s: float | None, pods: Series, desired: int
 ) -> PrometheusObservation:
-    """Evaluate `pods`, the number of Ready pods over time. Those beyond the `desired` number need not come back."""
+    """Check that as many pods are Ready again as before the fault, but require no more than `desired`.
+
+    `pods` is the number of Ready pods over time, sampled every `interval_s` seconds. The verdict is unknown if the
+    series shows no Ready pod before the fault, or ends too early to show the recovery.
+    """
     before = pods.at(period.injected)
     if interval_s is None or not before:
         message = "no pod was seen Ready before the fault" if before == 0 else TOO_FEW_SAMPLES

@@ -106,20 +106,22 @@ class Relay:
     def _new_pod(self) -> Client:
         """Start a new relay pod and return it. The current pod keeps running.
 
-        The preferences for its node are, in order: a node other than the current pod's, a node that no plan disrupts,
-        and a node without pods of the application.
+        The preferences for its node are, in order: a node other than the current pod's, a node that `evenkeel prove`
+        never disrupts, and a node without pods of the application.
         """
         context = self._context
         candidates = placements.candidates(context, self._avoided) or placements.candidates(context, ())
         for namespace in {placement.namespace for placement in candidates}:
-            if require_permissions(context.rest, allow("create get", "pods/exec", "", namespace)):
+            missing_permissions = require_permissions(context.rest, allow("create get", "pods/exec", "", namespace))
+            if missing_permissions:
                 raise AddressError(f"an address needs pods/exec in namespace {namespace}; grant `create` and `get`")
-        serving = {pod.spec.node_name for app in context.applications for pod in context.about(app).app_pods()}
-        last = self._pod.node if self._pod else ""
+        app_nodes = {pod.spec.node_name for app in context.applications for pod in context.about(app).app_pods()}
+        current_node = self._pod.node if self._pod else ""
         candidates.sort(
-            key=lambda placement: (placement.name == last, not placement.is_spared, placement.name in serving)
+            key=lambda placement: (placement.name == current_node, not placement.is_spared, placement.name in app_nodes)
         )
         self._delete_unused_pods()
+        # `start` returns all running pods, with the newest last.
         *_, pod = self._pods.start(candidates, len(self._pods.clients) + 1)
         if pod is self._pod:
             raise AddressError("no other relay pod starts; see the events of its namespace")

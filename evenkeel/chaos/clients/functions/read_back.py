@@ -62,12 +62,14 @@ def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: fl
                 break
             if attempt.error is not None:
                 problem = describe(attempt.error)
-            elif (read := anomalies(acknowledged, [number for number in attempt.value if number in numbers]))[LOST]:
-                found, complete_reads = read, 0
-            elif found is None or (complete_reads := complete_reads + 1) == CONFIRMATIONS:
-                return read
             else:
-                continue
+                read = anomalies(acknowledged, [number for number in attempt.value if number in numbers])
+                if not read[LOST]:
+                    complete_reads += 1
+                    if found is None or complete_reads == CONFIRMATIONS:
+                        return read
+                    continue  # confirm at once, without a pause and regardless of the deadline
+                found, complete_reads = read, 0
             if time.monotonic() >= deadline:
                 break
             time.sleep(POLL_S)

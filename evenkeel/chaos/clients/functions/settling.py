@@ -56,41 +56,44 @@ def settle(
 ) -> Settlement:
     """Retry the checks until all have held, or until none has begun to hold for `patience_s` seconds.
 
+    A check that answered but never held counts as lost work. One that gave no answer, such as after a network error,
+    does not. The retries also end after `MAX_PATIENCES` times the patience.
+
     `timeout_s` limits each call of a check. `since` is the earliest time at which a check may have opened a connection,
     so a failure of the relay after that time may explain the check's error. `ends` has the time at which each check was
     returned. Both are on the monotonic clock.
     """
-    progressed = time.monotonic()
-    deadline = progressed + (MAX_PATIENCES * patience_s or timeout_s)
+    last_progress_at = time.monotonic()
+    deadline = last_progress_at + (MAX_PATIENCES * patience_s or timeout_s)
     pending = list(range(len(checks)))
     answers: dict[int, _Answer] = {}  # the latest of each check
-    silence = "there was no time to call it"
+    why_unanswered = "there was no time to call it"
 
     def ask(index: int) -> _Answer | str:
         return _confirmed(partial(_evaluate, checks[index], timeout_s, deadline, since), answers.get(index))
 
     while True:
         # The last round begins after the patience has run out, so that no loss rests on an old answer.
-        is_last = time.monotonic() - progressed >= patience_s
+        is_last_round = time.monotonic() - last_progress_at >= patience_s
         outcomes = map_in_threads(ask, pending, THREADS)
         for index, outcome in zip(pending, outcomes, strict=True):
             if isinstance(outcome, _Answer):
                 answers[index] = outcome
             else:
-                silence = outcome or silence
+                why_unanswered = outcome or why_unanswered
             if outcome is RELAY_FAILED:
                 answers.pop(index, None)  # it may hold by now
         pending = [index for index in pending if index not in answers or not answers[index].holds]
         if _Answer(holds=True) in outcomes:
-            progressed, is_last = time.monotonic(), False
-        if not pending or is_last or time.monotonic() >= deadline:
+            last_progress_at, is_last_round = time.monotonic(), False
+        if not pending or is_last_round or time.monotonic() >= deadline:
             break
         time.sleep(min(POLL_S, patience_s / MAX_PATIENCES))
     lost = sum(index in answers for index in pending)  # a pending check without an answer could not be evaluated
     problem = ""
     if pending and not lost:  # the checks that hold say nothing about these
-        problem = f"{len(pending)} of {len(checks)} checks could not be evaluated ({silence})"
-    elif pending and time.monotonic() - progressed < patience_s:
+        problem = f"{len(pending)} of {len(checks)} checks could not be evaluated ({why_unanswered})"
+    elif pending and time.monotonic() - last_progress_at < patience_s:
         problem = f"{len(pending)} of {len(checks)} checks did not hold yet, but the backlog was still draining"
     failure = next((answers[index].failure for index in pending if index in answers), "")
     first_lost_at = min((end for index, end in enumerate(ends) if index in pending and index in answers), default=None)

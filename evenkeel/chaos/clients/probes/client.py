@@ -177,6 +177,7 @@ class Client:
                 self.may_have_wrong_architecture = end is not None and end.reason == "Error" and not self._lines
                 break
             if self._lines and (pod.ready or not self._has_sidecars):
+                # Samples from before this time are dropped, because a sidecar proxy may still have been starting.
                 self._ready_at = time.monotonic() - POLL_S if self._has_sidecars else -math.inf
                 return ""
         return self.describe(pod)
@@ -319,7 +320,7 @@ class Client:
                 break
         if self.last_line_at < until:
             self.log_problem = ended or self.log_problem or "its log ends too early"
-        elif missing := max(self._lines) + 1 - len(self._lines):
+        elif missing := max(self._lines) + 1 - len(self._lines):  # the lines are numbered from 0
             self.log_problem = f"{missing} lines of its log are gone, as when a node begins a new file"
 
 

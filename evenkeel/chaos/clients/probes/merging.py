@@ -88,7 +88,8 @@ class Merger:
         """Yield at most one sample for each target and slot, from the previous call's `until` up to this one's.
 
         Within each `PERIOD_S`, the samples of the pod with the most failures are used, and the other pods fill its
-        gaps. A slot stays empty if no pod has a sample that counts.
+        gaps. A slot stays empty if no pod has a sample that counts. `recordings` has each pod's samples, together with
+        the `Witness` that decides which of them count.
         """
         stalls = [find_stalls(recording.samples.values()) for _, recording in recordings]
         for index, target in enumerate(self._targets):

@@ -81,6 +81,7 @@ def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> li
         return {NAMESPACE_NAME_LABEL: namespace}
 
     def covers(peer: NetworkPolicyPeer, own: ConnectionEnd, other: ConnectionEnd) -> bool:
+        """Return whether `peer`, in a rule of a policy that selects the pods `own`, matches the pods `other`."""
         if peer.ip_block is not None:
             return peer.ip_block.cidr.endswith("/0") and not peer.ip_block.except_
         if peer.namespace_selector is None and own.namespace != other.namespace:
@@ -89,6 +90,7 @@ def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> li
         return in_namespace and matches_or_absent(peer.pod_selector, other.labels)
 
     def blocking(direction: Direction, server: ConnectionEnd) -> list[Obstacle]:
+        """Return one obstacle if policies isolate this direction of the connection to `server`, and none allows it."""
         own, other = (server, probe) if direction == "Ingress" else (probe, server)
         isolating = [
             policy

@@ -119,19 +119,21 @@ def usable(context: ExperimentContext, targets: Sequence[Target]) -> list[Target
 def _on_application_nodes(context: ExperimentContext, avoided: Collection[str], near: str) -> list[Placement]:
     """Return placements for a run that can't read nodes, derived from the application's Ready pods.
 
-    A node's architecture is then unknown, so each node gets one placement for each supported architecture.
+    Each placement has the node and the image of such a pod. Only the first application that has one outside the
+    `avoided` nodes is used, and the node `near` comes first. A node's architecture is unknown, so each node gets one
+    placement for each supported architecture.
     """
     listed = context.rest.items(resource_path("pods", context.cluster.confined_to), dict)  # with all their fields
     manifests = {text(pod, "metadata.name"): pod for pod in listed}
     by_node: dict[str, Placement] = {}
     for app in context.applications:
         spec = application.workload(context.rest, app).spec
-        own = [container.name for container in spec.template.spec.containers or ()]
+        template_containers = [container.name for container in spec.template.spec.containers or ()]
         for pod in context.about(app).app_pods(spec.selector):
             if pod.ready and pod.spec.node_name not in avoided and pod.name in manifests:
-                image = text(_main_container(manifests[pod.name], own), "image")
+                image = text(_main_container(manifests[pod.name], template_containers), "image")
                 placement = Placement(pod.spec.node_name, pod.status.host_ip, "", image, architecture_guessed=True)
-                by_node[placement.name] = _beside(placement, manifests[pod.name], own)
+                by_node[placement.name] = _beside(placement, manifests[pod.name], template_containers)
         if by_node:
             break
     nodes = sorted(by_node, key=lambda node: (node != near, node))[:MAX_NODES_OF_UNKNOWN_ARCHITECTURE]

@@ -69,14 +69,16 @@ def admit(rest: Rest, placement: Placement, pod: Manifest) -> tuple[Manifest, Po
     namespace = placement.namespace
     limit_ranges = rest.readable_items(resource_path("limitranges", namespace), LimitRange)
     bounds = [bound for limit_range in limit_ranges for bound in limit_range.spec.limits or ()]
-    chosen = {"runAsUser": user, "runAsGroup": user} if (user := placement.settings.run_as_user) else {}
-    preferred = _variant(pod, chosen or DEFAULT_IDENTITY, bounds)
+    from_policy = {"runAsUser": user, "runAsGroup": user} if (user := placement.settings.run_as_user) else {}
+    preferred = _variant(pod, from_policy or DEFAULT_IDENTITY, bounds)
     if not bounds:  # throttling would look like an outage, so there is a CPU limit only where one is demanded
         del preferred["spec"]["containers"][0]["resources"]["limits"]["cpu"]
-    like_application = _variant(pod, {**DEFAULT_IDENTITY, **placement.identity, **chosen}, bounds)
-    without_user = _variant(pod, chosen, bounds)  # OpenShift assigns one
-    intolerant = like_application | {"spec": like_application["spec"] | {"tolerations": placement.tolerations}}
-    for variant in (preferred, like_application, without_user, intolerant):
+    like_application = _variant(pod, {**DEFAULT_IDENTITY, **placement.identity, **from_policy}, bounds)
+    without_user = _variant(pod, from_policy, bounds)  # OpenShift assigns one
+    with_app_tolerations = like_application | {
+        "spec": like_application["spec"] | {"tolerations": placement.tolerations}
+    }
+    for variant in (preferred, like_application, without_user, with_app_tolerations):
         try:
             admitted = admission.dry_run_pod(rest, namespace, variant)
         except RestError as error:

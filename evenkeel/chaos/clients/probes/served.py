@@ -62,8 +62,9 @@ def can_measure(sent: Sequence[Sent], *, accepted: bool) -> bool:
 def judge(name: str, sent: Sequence[Sent], routes: Collection[str] = ROUTES) -> ServiceResult:
     """Return whether the requests have tested the service `name`, only reached it, or not reached it.
 
-    Unless the service was tested, the result suggests a change of the policy where possible. `routes` are the routes
-    that the policy's `inside` allows the probe pods to use.
+    It is tested if it did real work for a request, and reached if it responded in any other way, such as to a health
+    check or with an error. Unless the service was tested, the result suggests a change of the policy where possible.
+    `routes` are the ways, such as the cluster IP, by which the policy's `inside` lets probe pods reach a Service.
     """
     if served := dict.fromkeys(request.target.request for request in sent if request.is_served):
         return ServiceResult(name=name, evidence=Evidence.TESTED, detail=", ".join(served))
@@ -73,13 +74,14 @@ def judge(name: str, sent: Sequence[Sent], routes: Collection[str] = ROUTES) -> 
         return ServiceResult(
             name=name, evidence=Evidence.NOT_REACHED, detail=detail, suggested_policy={"inside": inside}
         )
-    main = [request for request in sent if request.target.example and not request.target.further_port]
+    # `example` is the request as an entry of the policy's `probes`, from which the suggestion is derived.
+    to_main_port = [request for request in sent if request.target.example and not request.target.further_port]
     has_responded = any(request.has_response for request in sent)
     return ServiceResult(
         name=name,
         evidence=Evidence.REACHABLE if has_responded else Evidence.NOT_REACHED,
         detail=describe(sent) or "no request is sent to it",
-        suggested_policy=_suggested_policy(main[0]) if main else {},
+        suggested_policy=_suggested_policy(to_main_port[0]) if to_main_port else {},
     )
 
 

@@ -152,17 +152,20 @@ def is_by_name(target: Target) -> bool:
 def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: float) -> Choice:
     """Send the guessed GET requests from a probe pod, and choose those that succeed within `warm_up_s` seconds.
 
+    The *trial* of a request is its last `TRIAL_S` seconds of calls, all of which must succeed. It is repeated while the
+    failures may be due to a service that is still warming up.
+
     A chosen request accepts only the status classes that it got in the trial, so a later redirect in place of a page is
     a failure. A request that seems to get a login page is marked, because it only shows that the service is reachable.
-    A request to a further port is dropped if the request to the application's main port failed.
+    A request to any other port is dropped if the request to the application's main port failed.
 
     Raises:
         ClusterError: A request to the API failed, or no probe pod starts.
     """
     if not guesses:
         return Choice()
-    searches = {guess.name: _signs_of_login(guess) for guess in guesses}
-    with sending(context, [*guesses, *chain(*searches.values())]) as sender:
+    login_tests = {guess.name: _signs_of_login(guess) for guess in guesses}
+    with sending(context, [*guesses, *chain(*login_tests.values())]) as sender:
         until = time.monotonic() + TRIAL_S
         wait_until(lambda: all(series.history.is_complete(until) for series in sender.series()), TRIAL_S + HANG_S + 1)
         trials: dict[str, list[Sample]] = {}
@@ -177,21 +180,23 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
             if not waiting:
                 break
             progress.report(f"waiting for {join_truncated(sorted(waiting))} to respond")
-        matched = {series.target.name for series in sender.series() if any(call.ok for call in series.history.calls)}
+        ever_succeeded = {
+            series.target.name for series in sender.series() if any(call.ok for call in series.history.calls)
+        }
     working, rejected = [], []
     for guess in guesses:
         if (calls := trials[guess.name]) and all(call.ok for call in calls):
             statuses = [call.status // 100 * 100 for call in calls]  # status classes, such as 200 for 204
             timeout_s = min(HANG_S, max(guess.timeout_s, 4 * max(call.duration_s for call in calls)))
             page = replace(guess, good_status=(min(statuses), max(statuses) + 99), timeout_s=timeout_s)
-            is_login = any(search.name in matched for search in searches[guess.name])
+            is_login = any(test.name in ever_succeeded for test in login_tests[guess.name])
             if is_login:  # it may store a session for each request
                 page = replace(at_half_rate(page), probe=page.probe + LOGIN_PAGE)
             working.append(page)
         else:
             rejected.append(Sent(guess, [call for call in calls if not call.ok]))
-    failing = {target.application for target, _ in rejected if not target.further_port}
-    return Choice([page for page in working if not (page.further_port and page.application in failing)], rejected)
+    failing_apps = {target.application for target, _ in rejected if not target.further_port}
+    return Choice([page for page in working if not (page.further_port and page.application in failing_apps)], rejected)
 
 
 def _signs_of_login(page: Target) -> list[Target]:

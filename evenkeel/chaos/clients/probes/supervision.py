@@ -198,24 +198,26 @@ class Supervisor:
     def _examine(self, nodes: Mapping[str, NodeState], now: float) -> None:
         """Distrust the pods whose log lags or whose node is not Ready, and retire those that lag for too long.
 
-        A pod that does not start in time is retired too.
+        A pod's `witness` records when it was distrusted, so that its failed probes are not blamed on the service. A pod
+        that does not start in time is retired too. If a pod lags or does not start although its node is in service,
+        that node becomes the last choice for new pods.
         """
         active = [pod for pod in self._pods if not pod.retired]
         newest = max((pod.client.last_line_at for pod in active), default=-inf)
         for pod in active:
-            name, read = pod.client.node, pod.client.last_line_at
-            node = nodes.get(name)
-            if read > -inf:
-                pod.first_read = min(pod.first_read, read)
-            behind = not pod.is_starting and newest - read > MAX_LAG_S
+            node_name, last_line_at = pod.client.node, pod.client.last_line_at
+            node = nodes.get(node_name)
+            if last_line_at > -inf:  # its log has a line
+                pod.first_read = min(pod.first_read, last_line_at)
+            behind = not pod.is_starting and newest - last_line_at > MAX_LAG_S
             pod.behind_since = min(pod.behind_since, now) if behind else inf
             if behind:
-                pod.witness.lagged(read, now)
+                pod.witness.lagged(last_line_at, now)
             if node is None or not node.ready:
-                pod.witness.doubt(max(read, pod.created), now)
+                pod.witness.doubt(max(last_line_at, pod.created), now)
             overdue = pod.is_starting and now - pod.created > pod.client.start_timeout_s
             if (behind or overdue) and node is not None and node.in_service:
-                self._failed = {other: at for other, at in self._failed.items() if other in nodes} | {name: now}
+                self._failed = {other: at for other, at in self._failed.items() if other in nodes} | {node_name: now}
             if overdue or now - pod.behind_since > GIVE_UP_S:
                 pod.retire()
 

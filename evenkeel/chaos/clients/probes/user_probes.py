@@ -41,7 +41,10 @@ class ProfileProbes(msgspec.Struct):
 
 
 def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
-    """Return the targets for the Services in front of the applications under test. Secrets are read here.
+    """Return the policy's probes as targets, which are the requests that a prober repeats. Secrets are read here.
+
+    Only the probes of Services that select an application under test are used. A probe with `url` or `service_proxy` is
+    sent from this machine, and any other from probe pods inside the cluster.
 
     Raises:
         ProbeError: A Service or port does not exist, or a probe can't be sent as it is defined.
@@ -78,9 +81,11 @@ def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
 
 
 def from_options(context: ExperimentContext, settings: Settings) -> list[Target]:
-    """Return the targets for --app-url, or for the provider's own URL: on new and, with HTTP, on reused connections.
+    """Return the requests to `--app-url` or, without it, to the reference application of the cluster's provider.
 
-    A fault that is aimed at other applications does not use the provider's URL.
+    An HTTP URL gets two targets: one opens a new connection for each request, and one reuses its connection. The list
+    is empty if there is no URL. It is also empty if the fault must hit a named object (`context.on`), and the reference
+    application is not under test.
 
     Raises:
         ProbeError: The URL, a header or the CA can't be used.
@@ -176,6 +181,7 @@ def as_target(probe: Probe, name: str = "", backend: str = "", service: str = ""
         headers["Authorization"] = f"Bearer {probe.bearer_token.read()}"
     if probe.username:
         headers["Authorization"] = http.basic_auth(probe.username, _text(probe.password or ""))
+    # Reports use this secret-free form of the probe to suggest a better one, but only for plain in-cluster HTTP.
     example = {"port": probe.port, "method": probe.method, "path": probe.path.partition("?")[0] or "/"}
     is_plain = probe.protocol == "http" and not (probe.url or probe.service_proxy)
     return Target(

@@ -71,11 +71,14 @@ def measure(
     """Return the outage, latency and verdict for the `requests` of one name.
 
     `requests` are ordered by their start, and are complete up to the time `until`. `limit_s` is the longest outage
-    allowed, or None if the requests are only observed. The counts in the result cover the disruption, and its timeline
-    covers the whole run.
+    allowed, or None if the requests are only observed. In that case any failure makes the verdict unknown. Failures are
+    blamed on the disruption only if the same request was seen to work without errors before it.
+
+    The counts in the result cover the disruption, and its timeline covers the whole run.
     """
     baseline, affected = split(requests, period.start, timeout_s)
     outage = compute_outage(affected, since=period.start, until=until)
+    # An outage that was still going on at the rollback or at the end might have lasted longer.
     ends = (until,) if period.rollback is None else (period.rollback, until)
     cut_short = any(is_failing(affected, at, RESOLUTION_S) for at in ends)
     during = [request for request in affected if request.start < period.end]

@@ -118,11 +118,12 @@ class LocustRecording(Struct):
         status = self.statuses[-1]
         timeout = f"no response within {timeout_s:g} s"
         finished = [request for request in self.requests if not request.in_on_start and request.end <= status.at]
-        overdue = [Request(name, start, status.at - start) for name, start in status.pending]
+        in_flight = [Request(name, start, status.at - start) for name, start in status.pending]
         grouped = defaultdict(list)
-        for request in (*finished, *(request for request in overdue if request.duration_s > timeout_s)):
+        for request in (*finished, *(request for request in in_flight if request.duration_s > timeout_s)):
             is_late = request.duration_s > timeout_s
             grouped[request.name].append(replace(request, error=timeout) if is_late else request)
+        # Several names may become the same once their credentials are removed.
         named: dict[str, list[Request]] = defaultdict(list)
         for name, requests in sorted(grouped.items()):
             named[redact.message(name)] += requests

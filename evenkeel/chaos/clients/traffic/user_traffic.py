@@ -108,7 +108,11 @@ class UserTraffic:
         return {name: requests for name, requests in by_name.items() if self._is_evaluated(name)}
 
     def history(self, start: float) -> CallHistory:
-        """Return the requests so far, for running traffic whose warm-up ended at `start`."""
+        """Return the requests so far, for running traffic whose warm-up ended at `start`.
+
+        The history also says when Locust itself stalled, and lists the problems because of which failures may have gone
+        unnoticed. Locust's status counts only from the time at which all users ran.
+        """
         traffic = self._traffic
         recording = self._locust.recording()
         named = recording.by_name(traffic.timeout_s)
@@ -129,8 +133,8 @@ class UserTraffic:
             start,
             recording.until,
             recording.in_flight(traffic.timeout_s),
-            [(last.at, status.at) for last, status in pairwise(statuses) if status.timer_lag_s > RESOLUTION_S],
-            "; ".join(filter(None, problems)),
+            stalls=[(last.at, status.at) for last, status in pairwise(statuses) if status.timer_lag_s > RESOLUTION_S],
+            problem="; ".join(filter(None, problems)),
             unmeasured=recording.unmeasured(traffic.timeout_s),
         )
 

@@ -125,7 +125,9 @@ def _severity(result: Result) -> tuple[bool, bool, float]:
 def _disruption(observation: Observation, group: Group, windows: Mapping[str, Sequence[Window]]) -> Result:
     """Return the judged result for one disruption, or for a `group` of disruptions that caused outages together.
 
-    `windows` has the outages that the group caused, by the name of the target.
+    `windows` has the outages that the group caused, by the name of the probe. Each of these probes is judged against
+    its service's limit for the matching scenario of the failure matrix, such as a drain. The result's `hit` lists only
+    the services for which the disruption counts as a complete test of that scenario.
     """
     first = group[0]
     if len(group) == 1:
@@ -146,19 +148,20 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
         tested = {service for service in {loss.service for loss in first.losses} if first.tested(service)}
     targets = []
     for subject in observation.subjects:
-        own = windows.get(subject.target.name)
-        if own is None:
+        own_outages = windows.get(subject.target.name)
+        if own_outages is None:
             continue
-        others = _other_windows(observation.series[subject.target.name], own)
+        other_outages = _other_windows(observation.series[subject.target.name], own_outages)
         # Outages with another cause overlap this period. This disruption may have contributed to them, so it does not
         # count as a test of the service.
-        if overlap(others, period.start, period.end):
+        if overlap(other_outages, period.start, period.end):
             tested.discard(subject.row.name)
-            if not own:
+            if not own_outages:
                 continue
         limit = observed_limit(observation.policy, subject.row, scenarios)
-        targets.append(_target(observation, subject, own, period, start, limit))
-    rows = [observation.rows[name] for name in sorted(tested) if name in observation.rows]
+        targets.append(_target(observation, subject, own_outages, period, start, limit))
+    tested_rows = [observation.rows[name] for name in sorted(tested) if name in observation.rows]
+    tested_workloads = tested_rows[0].workloads if tested_rows else ()  # a rollout names the first of them
     pods = list(dict.fromkeys(loss.pod for disruption in group for loss in disruption.losses))
     title = join_truncated([str(disruption) for disruption in group], 4, " and ")
     result = Result(
@@ -168,9 +171,9 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
         target=join_truncated([disruption.target for disruption in group], 4),
         variant="observed",
         observed=scenarios,
-        application=rows[0].workloads[0] if first.kind is DisruptionKind.ROLLOUT and rows and rows[0].workloads else "",
+        application=tested_workloads[0] if first.kind is DisruptionKind.ROLLOUT and tested_workloads else "",
         verdict=UNKNOWN,
-        hit=[name for row in rows for name in (*row.workloads, f"Service {row.name}")],
+        hit=[name for row in tested_rows for name in (*row.workloads, f"Service {row.name}")],
         proof=Proof(
             what="pods that went out of service", before="", after=join_truncated(pods, 8) or "none", proven=True
         ),
@@ -226,7 +229,7 @@ def _target(
     *,
     whole: bool = False,
 ) -> Target:
-    """Judge the outages `windows` of one subject during `period` against `limit`.
+    """Judge the outages `windows` of one observed request during `period` against `limit`.
 
     The result's timeline counts from the time `zero`. `whole` says that the period is the entire observation. If data
     of the period had to be dropped, a result that would not fail becomes unknown.

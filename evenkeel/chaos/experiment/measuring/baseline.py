@@ -43,7 +43,7 @@ class Baseline:
         """Wait until no probe has failed for `length_s` seconds, and return the monotonic time since which none has.
 
         Raises:
-            NotMeasuredError: That did not happen within `timeout_s` seconds, or the prober ended.
+            NoBaselineError: That did not happen within `timeout_s` seconds, or the prober ended.
         """
         for _ in attempts(timeout_s, POLL_S):
             if self.prober is not None and self.prober.ended_early:
@@ -59,7 +59,10 @@ class Baseline:
         )
 
     def current(self) -> Interval | None:
-        """Return the latest interval in which all probes succeeded, or None if a target is failing or not probed."""
+        """Return the latest interval in which all probes succeeded.
+
+        Return None if a probe is failing or has no result, or if its newest result is older than `max_age_s`.
+        """
         outside = [] if self.prober is None else [self.prober.recording()]
         intervals = [
             last_healthy_interval(recording.samples[target.name], target.interval_s)

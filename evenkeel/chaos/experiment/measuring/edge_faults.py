@@ -51,13 +51,16 @@ def finish(run: ExperimentRun, measurement: Measurement) -> None:
 def await_reconnections(run: ExperimentRun, measurement: Measurement) -> None:
     """Wait until each caller is seen to use its dependency again, and record which pods restarted or were replaced.
 
-    The probes of a caller with a fallback succeed even if it never connects again.
+    The results are stored in `measurement.edge_observations`. A caller has reconnected once it has a socket to the
+    dependency that it did not have before the rollback. Its probes can't show that, because those of a caller with a
+    fallback succeed even if it never connects again.
 
     Raises:
         ClusterError: The API server or a node did not respond.
     """
     observed = list(zip(run.victim.edges, measurement.edge_observations, strict=False))
-    for _ in attempts(RECONNECT_TIMEOUT_S if run.times.healthy < NEVER else 0, POLL_S):
+    became_healthy = run.times.healthy < NEVER
+    for _ in attempts(RECONNECT_TIMEOUT_S if became_healthy else 0, POLL_S):
         waiting = [
             (edge, observation)
             for edge, observation in observed

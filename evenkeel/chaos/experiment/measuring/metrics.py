@@ -77,28 +77,36 @@ def read(
 def _await_recovery(
     prometheus: Prometheus, run: ExperimentRun, probed_until: float, next_fault: float, max_wait_s: float
 ) -> Metrics:
-    """Query Prometheus two scrapes after the recovery, and retry while samples are missing or show no recovery."""
+    """Query Prometheus two scrapes after the recovery, and return the series of the experiment.
+
+    The queries are repeated for a limited time while samples are missing or don't show the recovery yet. Series that
+    still show no recovery are returned, unless another fault may explain them. If another fault has followed, at the
+    time `next_fault`, there are no retries.
+
+    Raises `UnusableMetricsError` if the series can't be trusted, for example because Prometheus monitors another
+    cluster or a clock has jumped.
+    """
     rules, context = run.profile.corroboration.errors, run.context
     started = time.monotonic()
     max_wait_s = max_wait_s if next_fault == NEVER else 0
-    first = prometheus.clock()
+    first_clock = prometheus.clock()
     try:
-        names, replicas = _known_targets(context), _replicas(context)
+        node_names, replicas = _known_targets(context), _replicas(context)
     except RestError as error:
         raise UnusableMetricsError(
             f"can't check whether Prometheus at {prometheus.address} monitors this cluster: {error}"
         ) from error
-    period = _period(prometheus, run, first, probed_until, next_fault, MAX_LOOKBACK_S)
+    period = _period(prometheus, run, first_clock, probed_until, next_fault, MAX_LOOKBACK_S)
     interval_s = scrape_interval(period.up_series) or 0.0
     patience_s = 2 * interval_s + SCRAPE_MARGIN_S
-    scraped_again = 0.0 if period.healthy is None else period.healthy + 2 * interval_s - period.now
-    time.sleep(max(reliability.MIN_CLOCK_COMPARISON_GAP_S, min(scraped_again, max_wait_s)))
+    until_second_scrape_s = 0.0 if period.healthy is None else period.healthy + 2 * interval_s - period.now
+    time.sleep(max(reliability.MIN_CLOCK_COMPARISON_GAP_S, min(until_second_scrape_s, max_wait_s)))
     while True:
         clock = prometheus.clock()
         clock_step_s = time.time() - run.clock.to_unix_time(time.monotonic())
         period = _period(prometheus, run, clock, probed_until, next_fault, lookback_s=patience_s)
-        problem = reliability.clock_problem(first, clock, clock_step_s)
-        problem = problem or reliability.target_problem(period.up_series, names)
+        problem = reliability.clock_problem(first_clock, clock, clock_step_s)
+        problem = problem or reliability.target_problem(period.up_series, node_names)
         timed_out = time.monotonic() - started > min(patience_s, max_wait_s)
         sample_problem = reliability.sample_problem(period)
         if problem or (sample_problem and timed_out):
@@ -113,10 +121,13 @@ def _await_recovery(
             errors={errors.query(rule): _error_counts(prometheus, period, rule) for rule in rules},
             etcd_leaders=_samples(prometheus, period, recovered.ETCD_IS_LEADER_METRIC),
         )
-        lags = period.healthy is not None and any(seen.verdict == FAIL for seen in observations(metrics, rules))
-        if lags and timed_out and (run.is_nested or next_fault < run.times.healthy + patience_s):
+        lags_behind_cluster = period.healthy is not None and any(
+            seen.verdict == FAIL for seen in observations(metrics, rules)
+        )
+        has_other_fault = run.is_nested or next_fault < run.times.healthy + patience_s
+        if lags_behind_cluster and timed_out and has_other_fault:
             raise UnusableMetricsError("another fault was in place before Prometheus could show the recovery")
-        if timed_out or not (sample_problem or lags):
+        if timed_out or not (sample_problem or lags_behind_cluster):
             return metrics
         time.sleep(max(1.0, min(interval_s, 5.0)))
 

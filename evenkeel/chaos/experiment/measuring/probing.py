@@ -41,7 +41,7 @@ def start(run: ExperimentRun, measurement: Measurement) -> None:
     """Start the measurements and wait for a baseline.
 
     Raises:
-        NotMeasuredError: A measurement could not start, or there is no baseline.
+        NoBaselineError: A measurement could not start, or there is no baseline.
         NotStartedError: Nothing would measure the application.
     """
     context = run.context

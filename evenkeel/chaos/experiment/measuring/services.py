@@ -1,4 +1,4 @@
-"""Refuses a fault that no client of its block would measure, and says which applications the block has tested."""
+"""Refuses a fault that no client would measure, and says which applications a fault has tested."""
 
 from __future__ import annotations
 
@@ -81,23 +81,26 @@ def _is_measured_through_caller(run: ExperimentRun, measurement: Measurement) ->
 
 
 def results(run: ExperimentRun, measurement: Measurement) -> list[tuple[Application, ServiceResult]]:
-    """Return for each application whether the finished block has tested it.
+    """Return each application with a result that says whether real requests to it were measured during the fault.
 
-    If the fault was not proven, no application counts as tested.
+    Besides the probes, the requests of the locustfile and the writes of `--data` can test the first application. If the
+    fault was not proven, no application counts as tested. Only the untested ones are then returned, and only if probe
+    pods ran or the fault was refused for lack of a measurement.
     """
     sent = _sent(measurement)
     services = [(app, _judge(run, app, _to(app, sent))) for app in run.context.applications]
     if run.times.proven == NEVER:
-        tried = [(app, service) for app, service in services if service.evidence is not Evidence.TESTED]
-        return tried if measurement.is_refused or measurement.clients else []
-    own = _locust_requests(run, measurement)
+        untested = [(app, service) for app, service in services if service.evidence is not Evidence.TESTED]
+        return untested if measurement.is_refused or measurement.clients else []
+    user_requests = _locust_requests(run, measurement)
     speaks_http = any(target.protocol != "tcp" for target, _ in sent if target.application == run.context.app)
-    own += ["the writes of --data"] if run.settings.data_url and not speaks_http else []
+    user_requests += ["the writes of --data"] if run.settings.data_url and not speaks_http else []
     # The locustfile and --data count as a test of the application that the user has named. They don't count for an
     # application that a plan has chosen among several.
-    if own and services and (len(services) == 1 or not run.context.on):
+    if user_requests and services and (len(services) == 1 or not run.context.on):
         app, service = services[0]
-        services[0] = app, replace(service, evidence=Evidence.TESTED, detail=", ".join(own), suggested_policy={})
+        detail = ", ".join(user_requests)
+        services[0] = app, replace(service, evidence=Evidence.TESTED, detail=detail, suggested_policy={})
     return services
 
 

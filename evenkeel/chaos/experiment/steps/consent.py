@@ -62,6 +62,10 @@ def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> Bl
 def of_footprints(context: ExperimentContext, footprints: Sequence[Footprint]) -> BlastRadius:
     """Return the blast radius of losing the pods in `footprints`, whether a fault or a repair deletes them.
 
+    A footprint describes pods that are hit at the same time. The result has the services that would lose their last
+    Ready pod, given the faults that are already in place. It also warns of two pods on one volume, and refuses a
+    deletion if the pod might not come back, or would come back with another revision.
+
     Raises `RestError` if the pods can't be read.
     """
     others = context.other_faults.footprints if context.other_faults else ()
@@ -71,7 +75,7 @@ def of_footprints(context: ExperimentContext, footprints: Sequence[Footprint]) -
         namespaces = {""}
     pods = [pod for namespace in namespaces for pod in read_pods(context.rest, namespace)]
     victims = [pod for pod in pods if _may_replace(footprints, pod)]
-    # An enclosing block has checked its pods already, and may have staged an update itself.
+    # A fault that is already in place has checked its own pods, and may have staged an update itself.
     unchecked = [pod for pod in victims if not _may_replace(others, pod)]
     under_test = [target.app for target in targeted(context)]
     return BlastRadius(

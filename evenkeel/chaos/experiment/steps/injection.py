@@ -28,10 +28,16 @@ POLL_S = 0.2
 
 
 def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) -> list[Refusal]:
-    """Return all reasons not to inject the fault into `victim` now.
+    """Return the reasons not to inject the fault into `victim` now, or an empty list.
 
-    Only the application's namespace, the run's namespace and those named in the profile may be disrupted, except by a
-    built-in fault on a disposable cluster. The blast radius is ignored for a fault under `disruption.beyond`.
+    The first of these rules that objects decides:
+
+    - Only the application's namespace, the run's namespace and those named in the policy may be disrupted, except by a
+      built-in fault on a disposable cluster.
+    - The fault must not risk lasting damage, such as a pod that can't be replaced as it was (`radius.irreversible`).
+    - A fault that is meant to test the application must hit one of its Ready pods.
+    - The fault's own safety checks must pass, and the user must have accepted the outage of each service in `radius`.
+      This rule is skipped for a fault that the policy lists under `disruption.beyond`.
 
     Raises:
         RestError: The cluster could not be read.

@@ -1,4 +1,4 @@
-"""Detects changes that somebody else makes during a block, and decides how each change affects the verdict."""
+"""Detects changes that somebody else makes during a fault, and decides how each change affects the verdict."""
 
 from __future__ import annotations
 
@@ -30,8 +30,9 @@ from evenkeel.kube.rest import resource_path
 def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
     """Return the fields to watch for changes, keyed by the API path of their object.
 
-    The objects are the block's workloads, the workloads of the dependencies that it disrupts, and their Services and
-    ConfigMaps.
+    The objects are the workloads under test and the workloads of the dependencies that the fault cuts them off from or
+    delays. Their Services and ConfigMaps are watched too, except for a custom resource or an application that the fault
+    does not target. An application that is known only by its pods has no workload object to watch.
     """
     apps = list(run.context.applications)
     for edge in run.context.edges:
@@ -66,10 +67,11 @@ def record(run: ExperimentRun, change: OutsideChange) -> None:
 
 
 def record_deleted_pods(run: ExperimentRun, runs: Sequence[ExperimentRun]) -> None:
-    """Record the application's pods that somebody else deleted during the block.
+    """Add an entry to `run.interference` for the application's pods that somebody else deleted during the fault.
 
-    `runs` are all nested runs, including this one. A pod that one of their faults hit does not count. The check covers
-    only rollouts, faults on chosen pods and faults on edges, because other faults, and operators, may delete any pod.
+    `runs` are this run and those that are nested with it. A pod that one of their faults hit does not count. The check
+    covers only rollouts, faults on chosen pods and faults on the calls to a dependency (`edges`), because other faults,
+    and operators, may delete any pod.
     """
     # A recorded change, such as a release or a scaling, would explain the deletions.
     if len(runs) == 1 and not run.interference and run.context.applications:
@@ -82,17 +84,17 @@ def record_deleted_pods(run: ExperimentRun, runs: Sequence[ExperimentRun]) -> No
     )
     if not changes or not all_hit_known_pods:
         return
-    known = {uid for victim in victims for uid in victim.uids} | {pod.uid for pod in changes[-1].new or ()}
+    pods_before, pods_after = changes[0].old or (), changes[-1].new or ()
+    hit_or_present = {uid for victim in victims for uid in victim.uids} | {pod.uid for pod in pods_after}
     # A fault that is aimed at a pod may hit its whole node, whose other pods Kubernetes then evicts.
     hit_nodes = {node for other in runs for node in other.disrupted_nodes}
-    gone = [pod for pod in changes[0].old or () if pod.ready and pod.uid not in known and pod.node not in hit_nodes]
+    gone = [pod for pod in pods_before if pod.ready and pod.uid not in hit_or_present and pod.node not in hit_nodes]
+    if not gone:
+        return
     with suppress(ClusterError):
-        if (
-            not gone
-            or run.context.applications[0].kind not in application.TEMPLATE_KINDS
-            or run.context.workload().controller
-        ):
-            return
+        is_standard_workload = run.context.applications[0].kind in application.TEMPLATE_KINDS
+        if not is_standard_workload or run.context.workload().controller:
+            return  # an operator may have deleted the pods
         # A pod that its kubelet has evicted still exists, and may be the application's own failure.
         existing = {pod.metadata.uid for pod in read_pods(run.context.rest, run.context.app_namespace)}
         for name in sorted(pod.name for pod in gone if pod.uid not in existing):
@@ -156,11 +158,14 @@ def _influence(run: ExperimentRun, change: OutsideChange) -> Influence:
         return Influence.DELAYS
     if change.after >= run.times.rollback_started:
         return Influence.DISTURBS
-    edited = run.victim.fields if change.path in run.victim.paths and change.before > run.times.injected else ()
-    if any(change.field[: len(field)] == field for field in edited):
+    may_follow_injection = change.before > run.times.injected  # it happened between `after` and `before`
+    edited_by_fault = run.victim.fields if change.path in run.victim.paths and may_follow_injection else ()
+    if any(change.field[: len(field)] == field for field in edited_by_fault):
         return Influence.INVALIDATES
     # The change may be expected. A test's own `kubectl` can't be told apart from a colleague's, and an autoscaler or an
     # operator may be taking part in the recovery.
-    may_belong = run.has_test_code or change.is_operated or (change.is_autoscaling and change.scaling is Scaling.UP)
+    may_be_expected = (
+        run.has_test_code or change.is_operated or (change.is_autoscaling and change.scaling is Scaling.UP)
+    )
     targets = [*(run.injection.hit or ()), *(str(edge.caller) for edge in run.context.edges)]
-    return Influence.INVALIDATES if change.subject in targets and not may_belong else Influence.DISTURBS
+    return Influence.INVALIDATES if change.subject in targets and not may_be_expected else Influence.DISTURBS

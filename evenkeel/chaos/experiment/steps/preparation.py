@@ -88,12 +88,21 @@ class MissingRightsError(NotStartedError):
 
 
 def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> ExperimentRun:
-    """Return a new experiment run on the cluster that `settings` select. This only reads from the cluster.
+    """Look up the objects that the user has named, and return a new `ExperimentRun` for `fault`.
+
+    This only reads from the cluster. Whether the fault may be injected is decided later, by `check`. Three settings
+    name objects, and a Service that stands for an application is replaced by the workload behind it:
+
+    - `--app` names the applications to measure.
+    - `--edge` names *edges*. An edge is the calls from a workload to one of its dependencies, such as `web=db`. Only
+      faults that disrupt such calls use it.
+    - `on` *aims* the fault: it names the pod, node, zone or workloads to hit. Without it, the fault chooses its victim.
 
     Raises:
         ClusterError: The cluster or the applications can't be read.
         ProfileError: The profile is invalid.
-        ValueError: `--app` or `--edge` is malformed, `--app-rate` is out of range, or the fault can't be aimed so.
+        ValueError: `--app` or `--edge` is malformed, `--app-rate` is out of range, or `on` names a kind of object that
+            this fault can't hit.
     """
     selection.check_aim(experiment, fault, settings.on)
     if not MIN_PROBE_RATE <= settings.app_rate <= MAX_PROBE_RATE:
@@ -103,8 +112,7 @@ def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> Experi
     cluster = settings.open_cluster()
     profile = settings.load_profile()
     rest = Rest.for_cluster(cluster)
-    named_edges = settings.named_edges if fault.requirements.edges else ()
-    edges = [replace(edge, caller=replace(resolve(rest, edge.caller), service="")) for edge in named_edges]
+    edges = _resolved_edges(rest, settings) if fault.requirements.edges else []
     on = settings.on
     if isinstance(on, NamedWorkloads):
         on = replace(on, applications=tuple(resolve(rest, app) for app in on.applications))
@@ -120,14 +128,40 @@ def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> Experi
         external_url=settings.app_url or application_url(cluster),
         only_pods=fault.hits_only_pods,
     )
-    if fault.hits_only_pods and fault.is_injected and catalogue.is_built_in(fault):  # others may hit any application
-        targets = {str(edge.caller) for edge in edges} or {target.app for target in targeted(context)}
-        context.bystanders = [app for app in context.applications if str(app) not in targets]
+    context.bystanders = _bystanders(context, fault)  # applications that are measured, but not hit
     run = ExperimentRun(experiment, fault, settings, context, profile, Observer(context))
-    if isinstance(on, NamedNode | NamedZone) and fault.requirements.capabilities and not cluster.confined_to:
-        named = on.nodes(cluster)
-        run.aimed_at_control_plane = any(node.control_plane and node.name in named for node in context.nodes())
+    run.aimed_at_control_plane = _is_aimed_at_control_plane(context, fault)
     return run
+
+
+def _resolved_edges(rest: Rest, settings: Settings) -> list[NamedEdge]:
+    """Return the edges of `--edge`. Each caller is just a workload, even if the user has named it by its Service."""
+    return [replace(edge, caller=replace(resolve(rest, edge.caller), service="")) for edge in settings.named_edges]
+
+
+def _bystanders(context: ExperimentContext, fault: Fault) -> Sequence[Application]:
+    """Return the applications that are measured, but that the fault is known not to hit.
+
+    That is known only for a built-in fault on pods that Evenkeel injects itself. A fault on a node, a user's own
+    experiment file and a change that a test makes may hit any application.
+    """
+    has_known_targets = fault.hits_only_pods and fault.is_injected and catalogue.is_built_in(fault)
+    if not has_known_targets:
+        return ()
+    targets = {str(edge.caller) for edge in context.edges} or {target.app for target in targeted(context)}
+    return [app for app in context.applications if str(app) not in targets]
+
+
+def _is_aimed_at_control_plane(context: ExperimentContext, fault: Fault) -> bool:
+    """Return whether the fault acts on the machines of a named node or zone, and one of them is a control-plane node.
+
+    A run that is confined to one namespace can't list nodes, so the result is then False.
+    """
+    acts_on_machines = bool(fault.requirements.capabilities)  # a power cut does, but a drain only uses the API
+    if not isinstance(context.on, NamedNode | NamedZone) or not acts_on_machines or context.cluster.confined_to:
+        return False
+    named = context.on.nodes(context.cluster)
+    return any(node.control_plane and node.name in named for node in context.nodes())
 
 
 def _applications(rest: Rest, settings: Settings, edges: Sequence[NamedEdge]) -> list[Application]:
@@ -159,7 +193,16 @@ def require_permission(settings: Settings) -> None:
 
 
 def check(run: ExperimentRun) -> None:
-    """Check the consent, capabilities and permissions that the fault needs, and the health of the nodes.
+    """Raise an error unless the fault may be injected now.
+
+    These conditions are checked in order:
+
+    - A run that is confined to one namespace stays within it.
+    - The cluster has the capabilities that the fault needs, such as cutting a node's power.
+    - The user has permitted the disruption, the account has the API permissions, and the application exists.
+    - The fault applies to this cluster. If it does not, or a capability is missing, `run.not_applicable` says why.
+    - The nodes and control-plane pods that the fault needs are healthy, or become so in time.
+    - No stop condition in Prometheus, such as a firing alert, is met already.
 
     Raises:
         NotStartedError: The fault must not be injected, or does not apply to this cluster.
@@ -173,10 +216,10 @@ def check(run: ExperimentRun) -> None:
     for capability in sorted(needed - cluster.capabilities):
         run.not_applicable = f"{fault.id} needs {capability}: {cluster.unsupported_reason(capability)}"
         raise NotStartedError(run.not_applicable)
-    beyond = cluster.disposable or fault.id in run.profile.disruption.beyond
+    may_lose_everything = cluster.disposable or fault.id in run.profile.disruption.beyond
     try:
         refusals = not_permitted(run.settings, run.profile, cluster)
-        refusals += preflight.require_opt_in(fault.id, fault.disruption.total_loss, beyond)
+        refusals += preflight.require_opt_in(fault.id, fault.disruption.total_loss, may_lose_everything)
         missing = preflight.require_permissions(context.rest, permissions(context, fault), role_advice(context, fault))
         refusals += _missing_application(context.rest, context.applications[0]) if context.applications else []
         if refusals or missing:
@@ -251,7 +294,11 @@ def _outside_namespace(applications: Sequence[Application], confined_to: str) ->
 
 
 def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
-    """Return all API permissions that an experiment with `fault` needs. Raises `RestError` if a request fails."""
+    """Return all API permissions that an experiment with `fault` needs. Raises `RestError` if a request fails.
+
+    They cover Evenkeel's own namespace, the observation and the probes, the privileged pods through which some clusters
+    give access to nodes, and the fault itself.
+    """
     of_fault = fault_permissions(fault.requirements.permissions, context.applications)
     # The built-in role `edit` may only read ControllerRevisions, and these targets need not delete any.
     if context.target in fault.targets_with_harmless_revision:
@@ -262,7 +309,8 @@ def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
             context.applications, has_clients=bool(context.internal_routes), confined_to=context.cluster.confined_to
         ),
         *(NODE_POD_PERMISSIONS if context.cluster.uses_node_pods and fault.requirements.capabilities else ()),
-        *(permission.within(context.cluster.confined_to) for permission in of_fault),  # a block may have no application
+        # Without an application, the placeholder for its namespace is still in these permissions.
+        *(permission.within(context.cluster.confined_to) for permission in of_fault),
     ]
 
 

@@ -79,18 +79,23 @@ class Clients:
 def observe(run: ExperimentRun, clients: Clients, meanwhile: Callable[[], None] | None = None) -> None:
     """Leave the fault in place until everything that can recover has recovered, or the observation times out.
 
+    This sets `run.recovered` once the cluster and the probes (`clients`) have both recovered. The cluster counts as
+    recovered when the fault's observers say so, but not before the minimum time in `observe_s`. Until then, `meanwhile`
+    is called at each poll.
+
     The time limits count from the end of the injection, whose duration depends on the method of node access. The
     observation ends early if the prober ends, if access to the API is lost, or if probes keep failing for
-    `respond_within_s` after the cluster has recovered. Until it has, `meanwhile` is called at each poll.
+    `respond_within_s` after the cluster has recovered.
 
     Raises:
         GuardError: The watchdog is gone.
     """
     min_s, max_s = run.experiment.observe_s
     progress.report(f"observing the recovery, for up to {max_s:.0f} s")
-    probes_recovered = NEVER
-    cluster_recovered = NEVER
-    elapsed = -NEVER
+    # `NEVER` is infinity, so `min` keeps the first time at which each recovery was seen.
+    probes_recovered_at = NEVER  # on the monotonic clock
+    cluster_recovered_after_s = NEVER
+    elapsed = -NEVER  # so that there is at least one poll
     while elapsed < max_s and not run.is_invalidated:
         elapsed = run.clock.now() - run.times.injection_finished + run.times.skipped_s
         run.active_session.guard.check()
@@ -98,17 +103,17 @@ def observe(run: ExperimentRun, clients: Clients, meanwhile: Callable[[], None] 
         if clients.have_ended() or access.is_lost(run.context):
             run.cut_short = True  # a recovery could no longer be observed
             break
-        is_recovered = elapsed >= min_s and has_recovered(run.fault.observers, run.observed)
-        cluster_recovered = min(cluster_recovered, elapsed) if is_recovered else NEVER
-        if is_recovered and clients.have_recovered():
-            probes_recovered = min(probes_recovered, run.clock.now())
+        is_cluster_recovered = elapsed >= min_s and has_recovered(run.fault.observers, run.observed)
+        cluster_recovered_after_s = min(cluster_recovered_after_s, elapsed) if is_cluster_recovered else NEVER
+        if is_cluster_recovered and clients.have_recovered():
+            probes_recovered_at = min(probes_recovered_at, run.clock.now())
             # The rollback must not end an outage that only the user's own requests have.
-            if clients.are_conclusive(probes_recovered):
+            if clients.are_conclusive(probes_recovered_at):
                 run.recovered = True
                 break
-        elif elapsed > _recovery_deadline_s(run.experiment, cluster_recovered):
+        elif elapsed > _recovery_deadline_s(run.experiment, cluster_recovered_after_s):
             break
-        elif meanwhile is not None and not is_recovered:
+        elif meanwhile is not None and not is_cluster_recovered:
             meanwhile()
         time.sleep(POLL_S)
     refresh_evidence(run)
@@ -182,6 +187,9 @@ def roll_back(run: ExperimentRun) -> None:
 def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
     """Wait until the cluster has stayed healthy and the pod status in the API is current again.
 
+    The recovery is confirmed when the cluster has had no problem for `settle_s`, the requests of `clients` succeed
+    steadily, and the kubelets have had `reports_s` since the last API failure to report their pods.
+
     Return a description of the remaining problems after a timeout, and otherwise an empty string. The timeout applies
     only to the recovery itself. The time that it takes to confirm the recovery comes on top.
     """
@@ -192,13 +200,13 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
     if not timeout_s:
         return "nobody waited for a healthy cluster, because healthy_within_s is 0"
     progress.report(f"waiting for a healthy cluster, for up to {timeout_s:.0f} s")
-    healthy_since = NEVER
+    healthy_since = NEVER  # infinity for as long as the cluster has a problem
     started = run.clock.now()
     for _ in attempts(NEVER, HEALTH_POLL_S):
         if run.is_ending_early:
             return ""
         problems = [*run.context.health_problems(), *run.injection.victim_nodes.poll(run.context)]
-        if run.injection.victim_nodes.lost:
+        if run.injection.victim_nodes.lost:  # a new machine must replace the node, which takes longer than a reboot
             timeout_s = (
                 run.profile.nodes.replacement_timeout_s or NODE_REPLACEMENT_TIMEOUT_FACTOR * experiment.healthy_within_s
             )
@@ -211,9 +219,12 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
             run.checks += run.injection.victim_nodes.checks()
             _await_shutdowns(run)
             return ""
+        # Once the cluster is healthy, the requests have at most `respond_within_s` to recover too.
         deadline = min(started + timeout_s, healthy_since + (experiment.respond_within_s or NEVER))
-        if run.clock.now() > deadline and (problems := problems or _late_clients(run, clients, deadline)):
-            break
+        if run.clock.now() > deadline:
+            problems = problems or _late_clients(run, clients, deadline)
+            if problems:
+                break
     return f"timed out after {deadline - started:.0f} s waiting for a healthy cluster: {'; '.join(problems)}"
 
 

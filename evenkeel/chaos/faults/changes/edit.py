@@ -167,6 +167,7 @@ def undo(
         raise RollbackError(f"{file}, which had the earlier values, is gone; restore them by hand")
     refuse_foreign(file, file.lstat())
     edit = msgspec.json.decode(file.read_bytes() or b"{}", type=Edit)
+    # The edit is empty if the patch was never applied, or if an earlier rollback has emptied the file.
     current = rest.find(path, Manifest) if edit.forward else None
     try:
         if current is not None and current["metadata"]["uid"] == uid:
@@ -178,13 +179,13 @@ def undo(
                 _force_rollback(rest, path)
             if revisions is not None and value_at(edit.forward, TEMPLATE):
                 revision_history.remove(rest, path, revisions, edit.has_new_template, accept_outage=accept_outage)
+        # Pods keep the values of a ConfigMap, a Secret or a similar object that they read when they started.
         if current is not None and stale_pods.consumers(rest, current):
-            if edit.stale is None:
+            if edit.stale is None:  # a retry reuses the list of the first attempt
                 time.sleep(STATUS_DELAY_S)
-                started = stale_pods.consumers(rest, current).items()
-                edit = _noted(
-                    file, replace(edit, stale=[pod for pod, ids in started if ids != edit.consumers.get(pod)])
-                )
+                container_ids = stale_pods.consumers(rest, current)
+                started_since_edit = [pod for pod, ids in container_ids.items() if ids != edit.consumers.get(pod)]
+                edit = _noted(file, replace(edit, stale=started_since_edit))
             _replace_consumers(rest, stale_pods.namespace_of(current), edit, accept_outage)
     except IncompleteRollbackError:
         os.truncate(file, 0)

@@ -91,13 +91,19 @@ class ObservedChange(Fault):
             self._follower.stop()
 
     def _was_changed(self, context: ExperimentContext, app: Application, next_fault: float) -> bool:
-        """Return whether the pods of `app` have changed in a way that no fault or autoscaler explains."""
+        """Return whether the pods of `app` have changed in a way that no fault or autoscaler explains.
+
+        That is so if a pod stopped being Ready (a "loss") while no other fault hit `app`, or if pods have changed and
+        the workload's spec differs from before. Losses from the monotonic time `next_fault` on belong to that later
+        fault.
+        """
         assert self._follower is not None
         with self._follower.lock:
             history = self._follower.history
             losses = [loss for loss in history.losses if loss.service == _key(app) and loss.began.at < next_fault]
         before, now = self._before[app], context.rest.get(api_path(app), Manifest)
         if _may_have_been_autoscaled(before, now):
+            # Ignore what scaling explains: the replica count, and pods deleted without a rollout or an eviction.
             losses = [loss for loss in losses if loss.superseded or loss.evicted or not loss.deleted]
             before, now = (without(manifest, [("spec", "replicas")]) for manifest in (before, now))
         if losses and not context.is_hit_by_others(app):

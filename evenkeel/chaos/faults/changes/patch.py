@@ -105,6 +105,11 @@ class Patch(Fault):
         stuck: bool = False,
         accept_outage: bool = False,
     ) -> None:
+        """Prepare the patch, and declare the permissions that it needs and what it may disrupt. This sends no request.
+
+        `confined_to` is the namespace to which the run is restricted, if any. `accept_outage` lets the rollback delete
+        a workload's only Ready pod. Raises `ValueError` if `stuck` is set and the patch has no workload's pod template.
+        """
         self.id = "patch"
         self._named = named
         self._stuck = stuck
@@ -125,6 +130,7 @@ class Patch(Fault):
         if self._adds_revision:  # the rollback deletes the added revision
             needed += allow("list delete", revision_history.RESOURCES[named.kind], "apps", scope)
         if named.kind in stale_pods.KINDS or (has_template and named.kind in application.CONTROLLER_REVISION_KINDS):
+            # The rollback deletes the pods that keep the patched values. For a Namespace, `scope` is empty.
             needed += allow("list delete", "pods", "", scope or named.name)
             needed += allow("list", "poddisruptionbudgets", "policy", scope or named.name)
         self.requirements = Requirements(permissions=tuple(needed))

@@ -61,6 +61,7 @@ def remove(
 
     def find() -> list[Manifest]:
         added = (revision for uid, revision in revisions(rest, workload).items() if uid not in earlier)
+        # A ControllerRevision has the `spec.template` under `data`, and a ReplicaSet has it at the top level.
         return [revision for revision in added if is_patched(revision.get("data", revision))]
 
     if app.kind == DEPLOYMENT:
@@ -92,16 +93,16 @@ def _await_replacement(
         value_at(revision, ("metadata", "labels", HASH_LABEL)) or revision["metadata"]["name"] for revision in patched
     }
 
-    def is_reverted(pod: Pod) -> bool:
+    def has_patch(pod: Pod) -> bool:
         is_own = pod.controller is not None and (pod.controller.kind, pod.controller.name) == (app.kind, app.name)
         return is_own and pod.labels.get(HASH_LABEL) in hashes
 
     if value_at(workload, ("spec", "updateStrategy", "type")) == "RollingUpdate":
-        controller_revisions.await_replacement(rest, app, lambda pod: is_reverted(pod) and pod.name not in kept)
-    uids = [pod.metadata.uid for pod in read_pods(rest, app.namespace) if is_reverted(pod)]
+        controller_revisions.await_replacement(rest, app, lambda pod: has_patch(pod) and pod.name not in kept)
+    uids = [pod.metadata.uid for pod in read_pods(rest, app.namespace) if has_patch(pod)]
     stale_pods.replace(rest, app.namespace, uids, {}, accept_outage=accept_outage)
     # Below its partition, a StatefulSet recreates a pod from the last revision that all of its pods had.
-    if names := [pod.name for pod in read_pods(rest, app.namespace) if is_reverted(pod)]:
+    if names := [pod.name for pod in read_pods(rest, app.namespace) if has_patch(pod)]:
         raise IncompleteRollbackError(f"{app} has recreated {', '.join(names)} with the patch; lower its partition")
 
 

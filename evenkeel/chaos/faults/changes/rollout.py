@@ -49,10 +49,13 @@ def has_finished(context: ExperimentContext) -> bool:
 def await_stall(context: ExperimentContext, old_revisions: Collection[str], end: BlockEnd) -> None:
     """Wait until a new pod fails, or stays unready while the rollout makes no progress for the whole timeout.
 
+    A pod is new if its revision is not in `old_revisions`. The rollout makes progress when more new pods exist or are
+    Ready than ever before, and each progress starts the timeout, `end.timeout_s`, again.
+
     Raises:
         UnprovenError: The rollout has finished, or waits for something other than a new pod.
     """
-    furthest, progressed = 0, time.monotonic()
+    furthest, progressed_at = 0, time.monotonic()
     for _ in attempts(math.inf, POLL_S):
         end.check()
         if has_finished(context):
@@ -62,8 +65,8 @@ def await_stall(context: ExperimentContext, old_revisions: Collection[str], end:
         if any(map(_has_failed, new)):
             return
         if (progress := len(new) + sum(pod.ready for pod in new)) > furthest:
-            furthest, progressed = progress, time.monotonic()
-        if time.monotonic() - progressed > end.timeout_s:
+            furthest, progressed_at = progress, time.monotonic()
+        if time.monotonic() - progressed_at > end.timeout_s:
             if all(pod.ready for pod in new):
                 raise UnprovenError(
                     f"the rollout of {context.app} has made no progress for {end.timeout_s:g} s, "

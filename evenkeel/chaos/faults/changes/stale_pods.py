@@ -46,6 +46,10 @@ KINDS = (*_READ_AT_START, *_READ_AT_ADMISSION)
 def consumers(rest: Rest, patched: Manifest) -> dict[str, list[str]]:
     """Return the UIDs of the pods that use an object, each with the IDs of the containers that have read it.
 
+    A ConfigMap or Secret is read when a container starts, so a new container ID shows that it was read again. A
+    ServiceAccount, LimitRange or Namespace takes effect when a pod is created, so its pods have an empty list. Objects
+    of other kinds have no consumers, and Evenkeel's own standalone pods are left out.
+
     Raises:
         RestError: The pods can't be listed.
     """
@@ -135,15 +139,19 @@ def _replace_in(
 ) -> str:
     """Replace the stale pods of one workload, one at a time and unready pods first.
 
+    The stale pods are those with these `uids`. A Ready one is deleted only after the workload has been complete for its
+    `minReadySeconds`. A workload is complete when all its replicas are Ready, apart from as many as were unready before
+    the patch. `unready` has that number for each controller.
+
     Return an empty string on success, and otherwise a message that says what the user still has to do.
     """
     progress = rollback_progress.RollbackProgress()
-    complete_since = math.inf
+    complete_since = math.inf  # infinite while the workload is not complete
     stale: list[Pod] = []
     obstacle = ""
     for _ in progress.attempts(POLL_S):
         if not (app.is_known_by_pods or application.exists(rest, app)):
-            return ""
+            return ""  # the workload was deleted
         workload = application.workload(rest, app)
         selected = (pod for pod in read_pods(rest, app.namespace) if matches(workload.spec.selector, pod.labels))
         pods = [pod for pod in selected if app.includes(pod) and not pod.finished]

@@ -62,14 +62,19 @@ def validate(document: Document) -> None:
 
 
 def activities(document: Document) -> Iterator[Activity]:
-    """Yield each call of a valid file, as often as Chaos Toolkit makes it. A malformed file can raise any exception."""
+    """Yield each call that Chaos Toolkit makes for a valid file. A malformed file can raise any exception.
+
+    The calls come section by section: configuration, hypothesis, method, rollbacks and controls. A probe of the
+    hypothesis is yielded twice, for its runs before and after the method. If the hypothesis also runs during the
+    method, its calls have no `function`, which marks their effect as unknown.
+    """
     from chaoslib.configuration import load_configuration
     from chaoslib.control import get_controls
     from chaoslib.run import should_run_during_method
 
     variables: dict[str, Any] = {}
     configuration = load_configuration(document.get("configuration", {}))
-    declared = set(configuration)
+    declared = set(configuration)  # the names of the file's variables and secrets
     for part in _mappings(document.get("secrets")):
         declared |= {part["key"]} if part.get("type") == "env" else set(part)
 

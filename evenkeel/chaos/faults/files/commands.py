@@ -91,8 +91,14 @@ def _tokens(script: str) -> list[str]:
 
 
 def _client_settings(arguments: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Yield the pairs of `settings` for the arguments of one call of kubectl, oc or Helm."""
+    """Yield the `(key, value)` pairs that describe one call of kubectl, oc or Helm with these arguments.
+
+    A key of `CLUSTER_OPTIONS` comes with the value of an option that selects a cluster. Unless the command only reads,
+    `NAMESPACE` comes with each namespace that it names, and `FORCE_DELETION` with each one in which it may force-delete
+    pods. For example, `delete pod web -n shop --force` yields `(FORCE_DELETION, "shop")` and `(NAMESPACE, "shop")`.
+    """
     parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
+    # The other options are declared only so that their values are not taken for operands.
     known = {**CLUSTER_OPTIONS, NAMESPACE: ("-n", "--namespace"), "selector": ("-l", "--selector"), "_": _OTHER_OPTIONS}
     for name, flags in known.items():
         parser.add_argument(*flags, dest=name, nargs="?")
@@ -113,9 +119,9 @@ def _client_settings(arguments: Sequence[str]) -> Iterator[tuple[str, str]]:
     match operands:
         case ["config", "use-context", context, *_]:
             yield "KUBERNETES_CONTEXT", context
-        case [_, kind, *names] if kind.lower() in _NAMESPACE_KINDS:
+        case [_, kind, *names] if kind.lower() in _NAMESPACE_KINDS:  # as in `delete namespace shop`
             namespaces += [ALL_NAMESPACES] if options.selector or "--all" in rest else names
-    for operand in operands:
+    for operand in operands:  # as in `delete namespace/shop`
         kind, _, name = operand.partition("/")
         if name and kind.lower() in _NAMESPACE_KINDS:
             namespaces.append(name)

@@ -111,6 +111,11 @@ class Custom(Fault):
     restores_values = True
 
     def __init__(self, document: Mapping[str, Any], path: Path) -> None:
+        """Find the calls of the file at `path`, and declare what they may disrupt. This runs none of them.
+
+        The fault counts as one on the control plane if the file changes kube-system, or has actions that Evenkeel can't
+        revert.
+        """
         self.id = FAULT_ID
         self._document = document
         self._path = path.absolute()
@@ -146,9 +151,10 @@ class Custom(Fault):
         Raises `ClusterError` if the file selects another cluster, or may force-delete a pod unsafely.
         """
         name, cluster, _ = kubeconfig.entries(context.cluster.kubeconfig, context.cluster.context)
-        own = {"KUBERNETES_CONTEXT": name, "KUBERNETES_HOST": cluster["server"]}
+        of_this_run = {"KUBERNETES_CONTEXT": name, "KUBERNETES_HOST": cluster["server"]}
         for setting, value in self._connection:
-            if value not in (own.get(setting), f"${setting}", f"${{{setting}}}"):
+            # The file may repeat the run's own value, or refer to the environment variable that the run sets.
+            if value not in (of_this_run.get(setting), f"${setting}", f"${{{setting}}}"):
                 raise ClusterError(
                     f"refused: {self._path.name} selects its own cluster, by {setting} or the equivalent option, "
                     f"but this run is for context {name}; remove that setting from the file"
@@ -179,19 +185,20 @@ class Custom(Fault):
             if kind := SCALE_ACTIONS.get(activity.function):
                 workload = ScaledWorkload(kind, str(activity.arguments["ns"]), str(activity.arguments.get("name")))
                 if activities.variable_names([workload.namespace, workload.name]):
-                    continue
+                    continue  # which workload it scales is known only when the file runs
                 replicas = context.rest.get(workload.path, Deployment).spec.replicas  # also of a StatefulSet
                 wanted = str(activity.arguments.get("replicas"))
                 scaled_to = int(wanted) if wanted.isdigit() else None
                 scaled.append(msgspec.structs.replace(workload, replicas=replicas or 0, scaled_to=scaled_to))
             elif activity.function in CORDON_ACTIONS:
+                # If its arguments are not known before the run, it may cordon any node.
                 selected = selected_nodes(context.rest, activity.arguments if is_bounded(activity) else {})
                 nodes |= {node.name for node in selected if not node.spec.unschedulable}
         before = {"scaled": msgspec.to_builtins(scaled), "nodes": sorted(nodes)}
-        steps = ["uncordon the nodes and scale the workloads back"] if scaled or nodes else []
-        own = [f"end the programs of {self._path.name}"]
-        own += [f"run the rollbacks of {self._path.name}"] if self._document.get("rollbacks") else []
-        text = ", then ".join([*own, *steps])
+        restoring_steps = ["uncordon the nodes and scale the workloads back"] if scaled or nodes else []
+        file_steps = [f"end the programs of {self._path.name}"]
+        file_steps += [f"run the rollbacks of {self._path.name}"] if self._document.get("rollbacks") else []
+        text = ", then ".join([*file_steps, *restoring_steps])
         return rollback(roll_back_file, text, context.cluster, {"pending": str(self._pending_path), **before})
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:

@@ -60,6 +60,7 @@ def _bounded(context: ExperimentContext, activity: Activity) -> dict[str, str]:
     pods = [pod for pod in _pods(context, reach.namespace) if pod.metadata.uid in reach.uids]
     if activity.function == "terminate_pods":
         return _uids(pods) if reach.max_pods > 0 else {}
+    # The action scales or rolls out a workload. One entry lists all its pods, so that an added pod is a change too.
     names = sorted(f"{pod.name} {pod.metadata.uid[:8]}" for pod in pods)
     return {f"pods of {reach.namespace}/{arguments['name']}": ", ".join(names) or "none"}
 

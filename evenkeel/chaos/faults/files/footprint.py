@@ -37,15 +37,17 @@ def is_bounded(activity: Activity) -> bool:
 
 
 def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
-    """Return the combined footprint of activities that change something.
+    """Return the footprints of activities that change something. A footprint is a set of pods that may fail together.
 
-    They count as simultaneous, because Chaos Toolkit does not wait for a recovery between them.
+    The activities that take pods away share one combined footprint, because Chaos Toolkit does not wait for a recovery
+    between them. A rollout that takes no pod away before its successor is Ready has a footprint of its own.
 
     Raises:
-        ClusterError: The effect of an activity is not known, or the cluster could not be read.
+        ClusterError: The effect of an activity is not known, the activities cordon or drain every worker, or the
+            cluster could not be read.
     """
     parts = []
-    surging = []  # rollouts that take no pod away before its successor is Ready
+    surging = []  # the rollouts with a footprint of their own
     cordoned: set[str] = set()
     for activity in activities:
         if (part := footprint(rest, activity)).max_pods > 0:
@@ -79,13 +81,18 @@ def footprint(rest: Rest, activity: Activity) -> Footprint:
 
 
 def require_safe_deletion(rest: Rest, activity: Activity) -> None:
-    """Raise `ClusterError` if an activity may force-delete a pod whose successor shares its volume or identity."""
+    """Raise `ClusterError` if an activity may force-delete a pod whose successor shares its volume or identity.
+
+    For a `terminate_pods` whose arguments are known before the run, the pods that it selects are checked. For any other
+    activity, all pods are checked in the namespaces in which it may force-delete.
+    """
     if activity.function == "terminate_pods" and is_bounded(activity):
         selected = footprint(rest, activity)
         pods = list(filter(selected.includes, read_pods(rest, selected.namespace)))
         if not activity.force_deletes_in:  # a grace period of -1 means the pod's own grace period
             pods = [pod for pod in pods if pod.spec.grace_seconds == 0 and activity.arguments["grace_period"] == -1]
     else:
+        # A wildcard or a variable may stand for any namespace. The empty name reads the pods of all of them.
         namespaces = {name if is_namespace_name(name) else "" for name in activity.force_deletes_in}
         pods = [pod for namespace in sorted(namespaces) for pod in read_pods(rest, namespace)]
     for pod in pods:

@@ -64,13 +64,15 @@ class KubeletStop(Fault):
     persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the kubelet or the container runtime of the chosen node.
+        """Return the systemd unit to stop on the chosen node: its kubelet or its container runtime.
 
-        The victim's `replicas` is 0, because its pods keep running and so need no replacement.
+        The node is the one that the test names, or else the worker with the most Ready pods of the application. The
+        application's pods on that node are expected to be replaced once it is NotReady. If it runs no Ready pod of the
+        application, `spares_application` is set, and the experiment waits only for the node to become NotReady.
         """
         worker = node_failures.chosen_node(context)
         return Victim(
-            "Service",
+            "Service",  # a systemd unit, not a Kubernetes Service
             SYSTEMD_UNIT_BY_TARGET[target],
             nodes=worker.nodes,
             spares_application=not worker.replicas,

@@ -65,14 +65,18 @@ class ContainerKill(Fault):
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return the pod with the fewest restarts, because the kubelet's back-off grows with each one.
 
+        If the test names several workloads, one such pod of each is returned. If it names labels, those select the
+        victim instead.
+
         Raises:
             NoVictimError: No pod is Ready, or the selected pod reports no running container.
         """
         if isinstance(context.on, LabelledPods):
             return app_pods.labelled_victim(context, context.on.labels, target)
-        ready, *others = [app_pods.ready_pods(app, lambda pod: (pod.restarts, pod.name)) for app in targeted(context)]
-        if others:
-            return Victim.from_pods(*(pods[0] for pods in (ready, *others)), reason="one of each workload")
+        by_workload = [app_pods.ready_pods(app, lambda pod: (pod.restarts, pod.name)) for app in targeted(context)]
+        if len(by_workload) > 1:
+            return Victim.from_pods(*(pods[0] for pods in by_workload), reason="one of each workload")
+        (ready,) = by_workload
         pod = ready[0]
         name = default_container(pod)
         if not any(status.name == name and status.container_id for status in pod.status.container_statuses or ()):

@@ -35,13 +35,15 @@ def remove(
         if not (remaining := find()):
             return
         replacement.note(sum(replica_set.status.replicas for replica_set in remaining))
-        awaited = _with_running_pods(rest, app) if current and current.spec.strategy.type == "Recreate" else ()
+        # With Recreate, the controller needs a ReplicaSet until even its terminating pods are gone.
+        with_pods = _with_running_pods(rest, app) if current and current.spec.strategy.type == "Recreate" else ()
         for replica_set in remaining:
-            if not (replica_set.spec.replicas or replica_set.status.replicas or replica_set.name in awaited):
+            if not (replica_set.spec.replicas or replica_set.status.replicas or replica_set.name in with_pods):
                 path = resource_path("apps/v1/replicasets", app.namespace, replica_set.name)
                 rest.delete_by_uid(path, replica_set.metadata.uid)
         if current and current.spec.paused and any(replica_set.spec.replicas for replica_set in remaining):
             raise IncompleteRollbackError(f"somebody has paused {app}; it keeps pods of the test until it is resumed")
+    # The wait has timed out. A harmless revision has the earlier pod spec, so another spec is somebody else's release.
     if current and is_harmless and any(old.spec.template.spec != current.spec.template.spec for old in remaining):
         raise IncompleteRollbackError(f"a newer release of {app} is stuck; pods of the test serve until it is fixed")
     raise replacement.stalled(str(app))

@@ -210,6 +210,11 @@ class RollingUpdate(Fault):
     checks = (During(_for_each_workload(check_rollout), pollers=(revisions.POLLER_NAME, ENDPOINTS)),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return the workloads to update as one victim, with a unique tag that marks the pods of the new revision.
+
+        They are the workloads that the test names, or else the application. Raises `NoVictimError` if one of them has
+        no pod template.
+        """
         apps = [app_context.applications[0] for app_context in targeted(context)]
         for app in apps:
             if app.kind not in application.TEMPLATE_KINDS:
@@ -290,7 +295,12 @@ def _replaced_probes(context: ExperimentContext, victim: Victim) -> revisions.Pr
 
 
 def _completion_times(target: str, states: Sequence[tuple[float, RolloutState]]) -> tuple[float | None, float | None]:
-    """Return when the template was reverted, if that is the target, and when the rollout reached its final state."""
+    """Return when the template was reverted, if that is the target, and when the rollout reached its final state.
+
+    `states` are the polled states of the rollout, each with its time. A good revision is final when its Ready pods have
+    replaced all old ones that no partition keeps, and a bad one as soon as it has a pod. A rollback is final when only
+    Ready old pods are left and none is missing. A time is None if its event was not seen.
+    """
     reverted = None
     if target == ROLLBACK_TARGET:
         reverted = next(

@@ -167,7 +167,12 @@ def _wait_until_idle(context: LoadContext, subject: SampledDeployment, target_co
 
 
 def _evaluate_scale_up(recording: LoadRecording, peak_end: float, sizes: list[int], evaluation: Evaluation) -> None:
-    """Add the figures of scaling up, between the start and the end of the peak load."""
+    """Add the figures of scaling up, between the start and the end of the peak load.
+
+    A figure is a measured value with its limit. Four of them are times from the start of the peak: until the autoscaler
+    decides, the first new pod is Ready, all pods are Ready, and the latency is within its target. The others count
+    failed requests and surplus pods. `sizes` has the desired number of replicas in each sample of the peak.
+    """
     track = recording.subject
     scaling = recording.scaling
     peak_start, _ = recording.span
@@ -199,9 +204,15 @@ def _evaluate_scale_up(recording: LoadRecording, peak_end: float, sizes: list[in
 
 
 def _evaluate_scale_down(recording: LoadRecording, peak_end: float, peak_size: int, evaluation: Evaluation) -> None:
-    """Add the figures of scaling down from `peak_size` replicas, after the end of the peak load."""
+    """Add the figures of scaling down from `peak_size` replicas, after the end of the peak load.
+
+    A figure is a measured value with its limit. The service must return to its minimum in time, without too many failed
+    requests, and without growing again. The sample service must also wait for its stabilization window first. If the
+    test has shortened that window to save time, the skipped seconds are added to the measured time.
+    """
     track = recording.subject
     peak_start, ended = recording.span
+    # "least" is the autoscaler's `minReplicas`. It is recorded only for the user's own service.
     min_replicas = int(recording.values.get("least", MIN_REPLICAS))
     if peak_size <= min_replicas:
         evaluation.add_figure("shrunk", "it did not scale up, so it could not scale down", None, 0)
@@ -251,7 +262,7 @@ def _waive_accepted_errors(
             new.at for old, new in steps if (new.desired_replicas or 0) < (old.desired_replicas or 0)
         ],
     }
-    accepted = [cause for cause in times if cause in recording.values]
+    accepted = [cause for cause in times if cause in recording.values]  # the run notes there what the policy accepts
     changes = [at for cause in accepted for at in times[cause]]
     failures = [second.t for second in track.seconds_between(start, end) if second.failed]
     is_explained = all(

@@ -83,14 +83,20 @@ class State:
             obj.kind = type(obj).__name__  # the items of a list have none
 
     def pending(self) -> dict[str, Pending]:
-        """Return the workloads, and the pods of other owners, that are neither ready nor complete, by reference."""
+        """Return the workloads, and the pods of other owners, that are neither ready nor complete, by reference.
+
+        Each has the first problem that keeps it from starting, if one is known, the number of its Ready pods, and the
+        highest restart count of its containers. Pods that are being deleted are ignored.
+        """
         pods = [pod for pod in self.pods if not pod.metadata.deletion_timestamp]
         owned = [(workload, [pod for pod in pods if _owns(workload, pod)]) for workload in self.workloads]
-        known = {pod.key for _, own in owned for pod in own}
+        workload_pod_keys = {pod.key for _, own in owned for pod in own}
         waiting: list[tuple[Object, list[Pod]]] = [
             (workload, own) for workload, own in owned if not self._has_started(workload)
         ]
-        waiting += [(pod, [pod]) for pod in pods if not (pod.key in known or pod.ready or _has_succeeded(pod))]
+        waiting += [
+            (pod, [pod]) for pod in pods if not (pod.key in workload_pod_keys or pod.ready or _has_succeeded(pod))
+        ]
         return {
             subject.reference: Pending(
                 next((Obstacle(subject.reference, *problem) for problem in self._problems(subject, own)), None),

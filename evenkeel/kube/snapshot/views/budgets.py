@@ -90,7 +90,8 @@ class Budgets(View):
         """Yield each workload in scope that budgets select, with those budgets.
 
         If a pod's owner is not a known workload, one pod stands for that owner. The pods of a StatefulSet are also
-        checked individually, because each has its own labels.
+        checked individually, because each has its own labels. A StatefulSet can therefore be yielded several times,
+        until a pod with more than one budget is found.
         """
         namespaces = {budget.namespace for budget in self.list_objects(PodDisruptionBudget)}
         seen_owners: set[indexes.OwnerKey] = set()
@@ -105,7 +106,9 @@ class Budgets(View):
                 continue
             if budgets := workload.budgets:
                 yield workload, budgets
-            for member in workload.pods if workload.kind == "StatefulSet" and len(budgets) < 2 else ():
+            if workload.kind != "StatefulSet" or len(budgets) > 1:
+                continue
+            for member in workload.pods:
                 budgets = matching_budgets(workload.namespace, member.labels)
                 if budgets:
                     yield workload, budgets
@@ -139,7 +142,14 @@ def selected_replicas(snapshot: Snapshot, budget: PodDisruptionBudget) -> int:
 
 
 def check_eviction(snapshot: Snapshot, budget: PodDisruptionBudget) -> EvictionCheck | None:
-    """Compute `Budgets.check_eviction`. Call it through `Snapshot.derive`."""
+    """Return whether the budget lets a drain proceed, or None if it selects nothing that runs.
+
+    An `EvictionCheck` without a problem means that it does. The budget blocks a drain if it is malformed, if it
+    requires all of its pods, or if its status in a live cluster shows that. In manifests, a budget that forbids every
+    eviction is reported even if it selects nothing, because its pods may be defined elsewhere.
+
+    Call this function through `Snapshot.derive`.
+    """
     pods = snapshot.derive(selected_replicas, budget)
     path = "spec.maxUnavailable" if budget.spec.max_unavailable is not None else "spec.minAvailable"
     value = budget.spec.min_available if budget.spec.max_unavailable is None else budget.spec.max_unavailable

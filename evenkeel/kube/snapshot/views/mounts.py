@@ -121,15 +121,15 @@ def _runs_on_all_nodes_of(agent: Workload, workload: Workload) -> bool:
     The agent must have no node selector or required node affinity that the workload lacks, and must have the workload's
     tolerations, apart from those for node failures.
     """
-    own, other = agent.spec, workload.spec
-    tolerations = own.tolerations or ()
+    tolerations = agent.spec.tolerations or ()
     tolerates_all = any(
         not toleration.key and not toleration.effect and toleration.operator == "Exists" for toleration in tolerations
     )
-    needed = (toleration for toleration in other.tolerations or () if toleration.key not in NODE_FAILURE_TAINTS)
-    selector = {"kubernetes.io/os": "linux"} | dict(other.node_selector or {})
+    needed = (toleration for toleration in workload.spec.tolerations or () if toleration.key not in NODE_FAILURE_TAINTS)
+    # The workload is assumed to run on Linux, unless it selects another system.
+    selector = {"kubernetes.io/os": "linux"} | dict(workload.spec.node_selector or {})
     return (
-        (own.node_selector or {}).items() <= selector.items()
+        (agent.spec.node_selector or {}).items() <= selector.items()
         and _required_nodes(agent) in (None, _required_nodes(workload))
         and (tolerates_all or all(toleration in tolerations for toleration in needed))
     )

@@ -53,7 +53,8 @@ def check_target_port(port: ServicePort, backends: Sequence[PodSpec]) -> tuple[b
     names = ", ".join(dict.fromkeys(f"{p.name or 'unnamed'} {p.container_port}/{p.protocol}" for p in declared))
     if isinstance(port.target, str):
         return False, names or "none"
-    return None if any(p.protocol == port.protocol for p in declared) else True, names
+    declares_other_ports = any(p.protocol == port.protocol for p in declared)
+    return (None if declares_other_ports else True), names
 
 
 @cached_per_snapshot

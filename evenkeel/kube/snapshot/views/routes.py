@@ -66,7 +66,11 @@ class Routes(View):
 
 
 def targets_of(route: Ingress | Route) -> Iterator[RouteTarget]:
-    """Yield the references of an Ingress or a Gateway API route to Services."""
+    """Yield the references of an Ingress or a Gateway API route to Services.
+
+    A backend carries requests if it has a positive weight and is not a mirror. One with weight 0 also counts if its
+    rule is a dead end: no backend has a weight, and no filter, such as a redirect, may answer in their place.
+    """
     if isinstance(route, Ingress):
         yield from _ingress_targets(route)
         return
@@ -80,8 +84,11 @@ def targets_of(route: Ingress | Route) -> Iterator[RouteTarget]:
         for path, reference in _backends(rule, rule_path):
             if reference.kind == "Service" and reference.group in ("", "core"):
                 key = reference.namespace or route.namespace, reference.name
-                is_used = (reference.weight > 0 or is_dead_end) and not path.endswith("requestMirror.backendRef")
-                yield RouteTarget(route, path, key, reference.port, hosts, paths, is_used, not reference.weight)
+                is_mirror = path.endswith("requestMirror.backendRef")
+                carries_requests = (reference.weight > 0 or is_dead_end) and not is_mirror
+                yield RouteTarget(
+                    route, path, key, reference.port, hosts, paths, carries_requests, not reference.weight
+                )
 
 
 def _ingress_targets(ingress: Ingress) -> Iterator[RouteTarget]:
@@ -95,8 +102,9 @@ def _ingress_targets(ingress: Ingress) -> Iterator[RouteTarget]:
     ]
     for (path, backend), match in zip(ingress.backends, matches, strict=True):
         service = backend.service
-        # Such a backend names an action that an annotation defines, not a Service.
-        if backend.resource is None and (service is None or service.port.name != ANNOTATION_BACKEND_PORT):
+        # A backend with this port names an action that an annotation defines, not a Service.
+        is_action = service is not None and service.port.name == ANNOTATION_BACKEND_PORT
+        if backend.resource is None and not is_action:
             name, port = (service.name, service.port.name or service.port.number) if service else ("", None)
             yield RouteTarget(ingress, f"{path}.service", (ingress.namespace, name), port, *match)
 

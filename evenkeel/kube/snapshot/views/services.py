@@ -112,8 +112,12 @@ def workloads_behind(snapshot: Snapshot, service: Service) -> list[Workload]:
 def run_time_labels(snapshot: Snapshot, service: Service) -> dict[Workload, dict[str, str]]:
     """Return the workloads that a Service without pods would select if their pods got more labels, with those labels.
 
-    Patroni, Vault and others label their pods with a role while they run, which manifests can't show. The result is
-    empty for a cluster, and for an operator's Service, whose labels the adapter knows.
+    Patroni, Vault and others label their pods with a role while they run, which manifests can't show. A workload
+    qualifies if it is a StatefulSet or already matches a part of the selector, and if its pods could set the rest. They
+    can add any label except those of Kubernetes' controllers, but change only a label with `role` in its key.
+
+    The result is empty for a live cluster, and for a Service that an operator controls, whose labels Evenkeel's adapter
+    for that operator knows.
     """
     selector = service.spec.selector or {}
     if snapshot.live or service.controller or not selector or service.spec.type == "ExternalName":

@@ -120,7 +120,9 @@ def hook_problem(container: Container) -> str:
     script = _script(command)
     if program in SHELLS and not script and arguments and len(arguments[0].split()) > 1:
         return f"{subject} gives {program} a script without -c"
-    if script.rpartition("/")[2] == "sleep" or (program == "sleep" and not {"&&", ";", "||"}.isdisjoint(arguments)):
+    script_is_bare_sleep = script.rpartition("/")[2] == "sleep"  # as in [sh, -c, sleep, 5]
+    sleep_gets_shell_syntax = program == "sleep" and not {"&&", ";", "||"}.isdisjoint(arguments)
+    if script_is_bare_sleep or sleep_gets_shell_syntax:
         return f"{subject} gives sleep no valid duration: a script must be one item after sh -c"
     return ""
 

@@ -47,7 +47,10 @@ def memory_usage(snapshot: Snapshot) -> dict[tuple[str, str], float]:
 
 
 def _memory_readings(snapshot: Snapshot) -> Iterator[tuple[indexes.OwnerKey, str, str | int | float]]:
-    """Yield (workload key, container name, memory quantity) from pod metrics and from the status of autoscalers."""
+    """Yield (workload key, container name, memory quantity) from pod metrics and from the status of autoscalers.
+
+    An autoscaler's reading for whole pods is used only if they have a single container, to which it must belong.
+    """
     by_pod = {metrics.key: metrics for metrics in snapshot.objects.get(PodMetrics, ())}
     for owner in snapshot.derive(indexes.pods_by_owner) if by_pod else ():
         for pod in _ready_pods(snapshot, owner):
@@ -57,15 +60,14 @@ def _memory_readings(snapshot: Snapshot) -> Iterator[tuple[indexes.OwnerKey, str
         if not isinstance(scaler, HorizontalPodAutoscaler):
             continue
         owner = scaler.namespace, scaler.target.kind, scaler.target.name
-        for resource in (
-            metric.resource or metric.container_resource for metric in scaler.status.current_metrics or ()
-        ):
+        for metric in scaler.status.current_metrics or ():
+            resource = metric.resource or metric.container_resource
             if resource is not None and resource.name == "memory" and resource.current.average_value:
-                names = {
+                container_names = {
                     container.name for pod in _ready_pods(snapshot, owner) for container in pod.spec.running_containers
                 }
-                if resource.container or len(names) == 1:
-                    yield owner, resource.container or names.pop(), resource.current.average_value
+                if resource.container or len(container_names) == 1:
+                    yield owner, resource.container or container_names.pop(), resource.current.average_value
 
 
 def current_usage(sources: dict[UsageSource, Usage]) -> Usage | None:

@@ -61,11 +61,15 @@ class Address(NamedTuple):
 
 
 def detect(inventory: Inventory) -> Iterator[Detection]:
-    """Yield an edge from each workload to each Service that its configuration names as an address."""
+    """Yield an edge (a dependency) from each workload to each Service that its configuration names as an address.
+
+    If the address is the host of an Ingress, the workload also depends on the ingress controller. A gap is yielded
+    wherever dependencies may have been missed. All addresses are collected first, because the meaning of an address in
+    a ConfigMap depends on the other workloads that use it.
+    """
     search = TextSearch(inventory.services)
     controllers = Controllers(inventory)
     addresses_by_component: dict[Component, list[Address]] = defaultdict(list)
-    users: dict[tuple[str, str], set[Component]] = defaultdict(set)  # of whole ConfigMaps that hold addresses
     for component in inventory.components:
         for found in _addresses(inventory, component, search):
             if isinstance(found, Gap):
@@ -75,16 +79,12 @@ def detect(inventory: Inventory) -> Iterator[Detection]:
                 yield Gap(TOO_LARGE, component.reference)
                 break
             addresses_by_component[component].append(found)
-            if found.setting.config_map:
-                users[component.namespace, found.setting.config_map].add(component)
-    shared = {key: SharedConfigMap(inventory, components) for key, components in users.items() if len(components) > 1}
-    for component, component_addresses in addresses_by_component.items():
-        for address in component_addresses:
-            if config_map := shared.get((component.namespace, address.setting.config_map)):
-                config_map.add(address)
+
+    shared = _shared_config_maps(inventory, addresses_by_component)
     for component, component_addresses in addresses_by_component.items():
         stateful_sets = _stateful_sets_of_members(inventory, component_addresses)
         for address, labels in zip(component_addresses, _target_labels(inventory, component_addresses), strict=True):
+            # A client that knows the Services of several pods of a StatefulSet depends on it as a whole.
             target = stateful_sets.get(address.service.key) or address.service.reference
             config_map = shared.get((component.namespace, address.setting.config_map))
             if _is_peer_without_data(inventory, component, address.service):
@@ -93,6 +93,23 @@ def detect(inventory: Inventory) -> Iterator[Detection]:
             proxies = controllers.of_ingress(ingress) if ingress is not None else None
             for edge_target in (target, *(proxies.targets if proxies is not None else ())):
                 yield from _edge(component, address, edge_target, labels, config_map)
+
+
+def _shared_config_maps(
+    inventory: Inventory, addresses_by_component: dict[Component, list[Address]]
+) -> dict[tuple[str, str], SharedConfigMap]:
+    """Return the ConfigMaps with addresses that several workloads load as a whole, by namespace and name."""
+    users: dict[tuple[str, str], set[Component]] = defaultdict(set)
+    for component, component_addresses in addresses_by_component.items():
+        for address in component_addresses:
+            if address.setting.config_map:
+                users[component.namespace, address.setting.config_map].add(component)
+    shared = {key: SharedConfigMap(inventory, components) for key, components in users.items() if len(components) > 1}
+    for component, component_addresses in addresses_by_component.items():
+        for address in component_addresses:
+            if config_map := shared.get((component.namespace, address.setting.config_map)):
+                config_map.add(address)
+    return shared
 
 
 def _is_peer_without_data(inventory: Inventory, member: Component, service: Service) -> bool:
@@ -189,6 +206,11 @@ class SharedConfigMap:
 
 
 def _addresses(inventory: Inventory, component: Component, search: TextSearch) -> Iterator[Address | Gap]:
+    """Yield each address of a Service in the variables, arguments and files of the component's containers.
+
+    A mention of a Service's name counts if its context shows that it is an address, or if one of the Service's ports
+    follows it. A gap is yielded for a setting that cannot be searched, and for an address whose Service does not exist.
+    """
     dns_config = component.spec.dns_config
     domains = (dns_config.searches or [])[:MAX_SEARCH_DOMAINS] if dns_config is not None else []
     annotations = annotation_settings(component)  # they are read once, with the first container
@@ -197,7 +219,7 @@ def _addresses(inventory: Inventory, component: Component, search: TextSearch) -
             yield Gap(TOO_LARGE, component.reference)
             return
         settings = [*container_settings(inventory.snapshot, component, container), *annotations]
-        ports = None
+        ports = None  # the variables such as DB_PORT, which are read only if an address is found
         for setting in settings:
             if isinstance(setting, Gap):
                 yield setting
@@ -234,16 +256,22 @@ def _is_never_called(mention: Mention) -> bool:
 def _missing_service(
     inventory: Inventory, component: Component, setting: Setting, mention: Mention, alias: Service | None
 ) -> Gap | None:
-    """Return the gap if an address, or the ExternalName `alias` that it names, means a Service that was not found.
+    """Return a gap if the address is meant for a Service that was not found, and otherwise None.
 
-    That puts the caller in doubt in a cluster. Manifests may be partial, so they must also have a Service of that name
-    in another namespace, while the address means the caller's own.
+    If the address names an ExternalName Service, that is the `alias`, and its target is judged instead. A host is meant
+    for a Service if it has the form `db.shop.svc`, or if it is a short name, as in `db:5432`, that a Service in another
+    namespace has.
+
+    The gap includes an unresolved dependency, which makes the caller's outages unknown, only if the Service is really
+    absent and the workload probably calls it. Manifests may be partial, so there a Service counts as absent only if the
+    address points into the caller's namespace, while a Service of that name is in another one.
     """
     host = alias.spec.external_name.lower().rstrip(".") if alias else mention.host
     name, _, domain = host.partition(".")
     has_namesake = name in inventory.services.names and not component.object.unplaced
-    is_short = not domain and has_namesake and bool(mention.scheme or mention.has_colon) and not setting.file
-    if not (is_cluster_host(host) or (is_short and mention.certain)) or host.startswith("kubernetes.default."):
+    is_short_name = not domain and has_namesake and bool(mention.scheme or mention.has_colon) and not setting.file
+    means_service = is_cluster_host(host) or (is_short_name and mention.certain)
+    if not means_service or host.startswith("kubernetes.default."):
         return None
     if telemetry.is_telemetry("", mention.context) or (alias and inventory.services.resolve(host, alias.namespace)):
         return None
@@ -267,6 +295,14 @@ def _has_port(service: Service, port: int) -> bool:
 def _edge(
     component: Component, address: Address, target: str, labels: Labels, shared: SharedConfigMap | None
 ) -> Iterator[Detection]:
+    """Yield the dependency of the component on `target` that an address shows, unless it is to be ignored.
+
+    `target` is the address's Service, or the StatefulSet or ingress controller that the address leads to. `labels`
+    limits the dependency to one pod. `shared` is set if the address is in a ConfigMap that other workloads load too.
+
+    The edge is soft if there is a reason to think that running pods serve without the target, and otherwise inferred.
+    An inferred edge from a reverse proxy's configuration file is yielded as a `ProxyRoute`.
+    """
     container, setting, mention, service, call = address
     call = replace(call, shared=shared is not None and shared.has_several_servers)
     calls = (call,) if target == service.reference else ()
@@ -314,5 +350,9 @@ def _is_template(component: Component, address: Address) -> bool:
     if not address.setting.file or address.setting.file.endswith((".sh", ".py")):
         return False
     empty_dirs = {volume.name for volume in component.spec.volumes or () if volume.empty_dir is not None}
-    read = {mount.name for container in component.spec.containers or () for mount in container.volume_mounts or ()}
-    return any(mount.name in empty_dirs and mount.name in read for mount in address.container.volume_mounts or ())
+    mounted_by_app = {
+        mount.name for container in component.spec.containers or () for mount in container.volume_mounts or ()
+    }
+    return any(
+        mount.name in empty_dirs and mount.name in mounted_by_app for mount in address.container.volume_mounts or ()
+    )

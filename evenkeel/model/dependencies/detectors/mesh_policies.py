@@ -57,7 +57,11 @@ def _authorization_edges(inventory: Inventory) -> Iterator[Edge]:
 
 
 def _protected_services(inventory: Inventory, policy: AuthorizationPolicy) -> list[Service]:
-    """Return the Services that a policy names, or else the main Service of each workload that it selects."""
+    """Return the Services that a policy protects: the main one of each workload that it selects, or its `targetRefs`.
+
+    A workload's main Service is the one with the shortest name, preferring those that are not headless. A selector that
+    covers too many Services says nothing about any of them, so the result is then empty.
+    """
     spec = policy.typed_spec
     if spec.selector is None or not spec.selector.match_labels:
         targets = [

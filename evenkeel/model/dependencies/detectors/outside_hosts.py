@@ -28,7 +28,25 @@ _Networks = Mapping[str, IPv4Network | IPv6Network]
 
 
 def detect(inventory: Inventory) -> Iterator[OutsideCall]:
-    """Yield the distinct calls of each workload in a namespace that restricts egress."""
+    """Yield the distinct calls to outside hosts of each serving workload in a namespace that restricts egress."""
+    port_ranges, networks = _egress_rules(inventory)
+    restricted = [
+        component for component in inventory.components if component.serves and component.namespace in port_ranges
+    ]
+    config_map_users = Counter(
+        (component.namespace, name) for component in restricted for name in _whole_config_maps(component)
+    )
+    for component in restricted:
+        namespace = component.namespace
+        calls = _calls(inventory, component, port_ranges[namespace], networks[namespace], config_map_users)
+        yield from dict.fromkeys(calls)
+
+
+def _egress_rules(inventory: Inventory) -> tuple[Mapping[str, Sequence[range]], Mapping[str, _Networks]]:
+    """Return the port ranges and the IP networks that egress NetworkPolicies name, each by namespace.
+
+    Every namespace with such a policy is a key of the port ranges, even if the policy names no port.
+    """
     port_ranges: dict[str, list[range]] = defaultdict(list)
     networks: dict[str, dict[str, IPv4Network | IPv6Network]] = defaultdict(dict)
     # Policies that could not be read hide no dependency, so they are not listed, which would make them a gap.
@@ -42,14 +60,7 @@ def detect(inventory: Inventory) -> Iterator[OutsideCall]:
             for cidr in (cidr for block in blocks for cidr in (block.cidr, *(block.except_ or ()))):
                 with suppress(ValueError):
                     networks[policy.namespace][cidr] = ip_network(cidr, strict=False)
-    restricted = [
-        component for component in inventory.components if component.serves and component.namespace in port_ranges
-    ]
-    users = Counter((component.namespace, name) for component in restricted for name in _whole_config_maps(component))
-    for component in restricted:
-        yield from dict.fromkeys(
-            _calls(inventory, component, port_ranges[component.namespace], networks[component.namespace], users)
-        )
+    return port_ranges, networks
 
 
 def all_calls(inventory: Inventory) -> Iterator[OutsideCall]:
@@ -78,6 +89,11 @@ def _calls(
     networks: _Networks,
     users: Counter[tuple[str, str]],
 ) -> Iterator[OutsideCall]:
+    """Yield a call for each variable or argument of the component whose whole value is an address outside the cluster.
+
+    `port_ranges` and `networks` are those in the namespace's egress rules. A call records which of them match, in place
+    of the address itself. `users` counts the workloads that load each ConfigMap as a whole, by namespace and name.
+    """
     for container in (*(component.spec.containers or ()), *(component.spec.init_containers or ())):
         found = container_settings(inventory.snapshot, component, container)
         settings = [
@@ -87,7 +103,7 @@ def _calls(
         has_proxy = any(setting.key.lower() in ("http_proxy", "https_proxy") and setting.text for setting in settings)
         for setting in settings:
             key, text = setting.key, setting.text.strip().lower()
-            if text.startswith("-"):
+            if text.startswith("-"):  # an argument such as --db-host=example.com
                 key, _, text = text.partition("=")
             words = key_words(key)
             if not (address := _ADDRESS.fullmatch(text)) or setting.file or not _is_called(component, words):
@@ -95,9 +111,9 @@ def _calls(
             scheme = (address["scheme"] or "").rstrip(":").rpartition(":")[2]
             may_be_link = not scheme or scheme in WEB_PORTS
             if may_be_link and not is_address_key(key):
-                continue
+                continue  # a web address may only be shown to users, unless its key says otherwise
             if has_proxy and scheme in WEB_PORTS and "proxy" not in words:
-                continue
+                continue  # the pod connects to the HTTP proxy instead
             if _is_outside(inventory, component.namespace, address["host"]):
                 port = int(address["port"] or ports.get(words[:-1], _DEFAULT_PORTS.get(scheme, 0)))
                 by_name = not (address["host"][-1].isdigit() or is_host_alias(component, address["host"]))

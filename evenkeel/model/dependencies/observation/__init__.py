@@ -46,12 +46,12 @@ def observe_dependencies(
             detections.extend(_from_prometheus(snapshot, inventory, prometheus))
     except PrometheusError as error:
         detections.append(Gap(PROMETHEUS_UNREADABLE, str(error)))
-    unobserved: set[str] = set()
+    unobserved: set[str] = set()  # the workloads whose calls the samples could not show, and the metrics did not
     if samples is not None:
-        in_metrics = {edge.source for edge in detections if isinstance(edge, Edge)}
-        unobserved = connections.unobserved(inventory, samples) - in_metrics
+        callers_in_metrics = {edge.source for edge in detections if isinstance(edge, Edge)}
+        unobserved = connections.unobserved(inventory, samples) - callers_in_metrics
         detections += connections.detect(inventory, samples)
-    foreign = {
+    other_namespaces_workloads = {
         component.reference
         for component in inventory.components
         if any(namespaces) and component.namespace not in namespaces
@@ -59,9 +59,10 @@ def observe_dependencies(
     edges: dict[tuple[str, str], Edge] = {}
     for edge in detections:
         if isinstance(edge, Edge):
-            edges.setdefault((edge.source, edge.target), edge)
-    gaps = [gap for gap in detections if isinstance(gap, Gap) and gap.subject not in foreign]
-    gaps = [gap for gap in gaps if samples is None or gap.problem != NO_METRICS]  # most clusters have no service mesh
+            edges.setdefault((edge.source, edge.target), edge)  # the first evidence for a dependency is kept
+    gaps = [gap for gap in detections if isinstance(gap, Gap) and gap.subject not in other_namespaces_workloads]
+    if samples is not None:  # most clusters have no service mesh, so that is no gap if there is another source
+        gaps = [gap for gap in gaps if gap.problem != NO_METRICS]
     return Observations([edges[ends] for ends in sorted(edges)], gap_sentences(gaps), tuple(sorted(unobserved)))
 
 

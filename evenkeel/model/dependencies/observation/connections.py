@@ -112,15 +112,20 @@ class _Addresses:
         return components.get(f"{kind} {namespace}/{name}") or components.get(pod.reference)
 
     def target(self, flow: Flow, idle_s: float) -> Service | Component | str | None:
-        """Return the Service, workload or external `address:port` that the flow leads to; None if that is unknown."""
+        """Return the Service, workload or external `address:port` that the flow leads to; None if that is unknown.
+
+        `flow.destination` is the address that the client dialled, and `flow.backend` the one that answered. `idle_s` is
+        the time since the flow's last packet, which rules out pods that got their address later.
+        """
         if service := self._inventory.services.by_address.get(flow.destination):
             return service
         if pod := self.pod(flow.backend, idle_s):  # a headless Service, a node port or a load balancer's address
             return self._service_of(pod, flow.backend_port) or self.owner(pod)
         address = ip_address(flow.destination)
-        is_known = flow.destination in self._nodes or flow.destination in self._pods
-        if is_known or flow.backend != flow.destination or any(address in network for network in self._pod_networks):
-            return None
+        is_node_or_pod = flow.destination in self._nodes or flow.destination in self._pods
+        is_translated = flow.backend != flow.destination
+        if is_node_or_pod or is_translated or any(address in network for network in self._pod_networks):
+            return None  # it is inside the cluster, but is a node, or a pod or Service that is gone
         return f"[{address}]:{flow.port}" if address.version == 6 else f"{address}:{flow.port}"
 
     def _service_of(self, pod: Pod, port: int) -> Service | None:

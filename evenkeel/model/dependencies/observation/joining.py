@@ -27,24 +27,26 @@ def join(
     """
     declared = {(declaration.source.reference, declaration.target) for declaration in declarations}
     edges = list(graph.edges)
-    positions: dict[tuple[str, str], list[int]] = defaultdict(list)
+    positions_by_ends: dict[tuple[str, str], list[int]] = defaultdict(list)
     for position, edge in enumerate(edges):
         if not edge.at_start:
-            positions[edge.source, edge.target].append(position)
+            positions_by_ends[edge.source, edge.target].append(position)
     gateways = proxies.find_gateways(inventory, edges)
     gaps = []
     for observed in observations.edges:
         if observed.source not in inventory.by_reference:  # a what-if change may have removed it
             continue
+        # The graph may name either end of the same dependency by its workload or by one of its Services.
         targets = _aliases(inventory, observed.target)
         ends = [(source, target) for source in _aliases(inventory, observed.source) for target in targets]
         if not declared.isdisjoint(ends):
             continue
+        # A gateway keeps serving its other routes without this backend, so its dependency is soft.
         edge = proxies.as_gateway_backend(observed) if observed.source in gateways else observed
-        detected = [position for pair in ends for position in positions.get(pair, ())]
-        for position in detected:
+        detected_positions = [position for pair in ends for position in positions_by_ends.get(pair, ())]
+        for position in detected_positions:
             edges[position] = _confirmed(edges[position], edge)
-        if not detected:
+        if not detected_positions:
             edges.append(edge)
         if edge.external_address and edge.strength is not Strength.SOFT:
             gaps.append(Gap(EXTERNAL_STAYS_UP, f"{edge.source} on {edge.external_address}"))

@@ -27,14 +27,15 @@ def single_replica(owner: Owner) -> Cause:
     """
     if owner.workload is None and owner.operator is None:
         return unmanaged_pod(owner)
+    # A template owner, such as an Argo Rollout, runs any pod template. Other operators manage replication themselves.
     if owner.operator is not None and owner.operator.kind not in replication.TEMPLATE_OWNERS:
         remedy = scaling_remedy(owner, "Add replicas in the operator's resource (three if they need a quorum)")
         return workload_cause(CauseCode.SINGLE_REPLICA, owner, "runs one pod", remedy, *MEMBER_CONTROLS)
     if owner.workload is not None and (risk := singletons.second_replica_risk(owner.workload)):
         remedy = str(risk._replace(action=risk.action[0].upper() + risk.action[1:]))
         return workload_cause(CauseCode.SINGLE_REPLICA, owner, "runs one pod", remedy, *MEMBER_CONTROLS)
-    is_proven = owner.workload is not None and singletons.scaling_evidence(owner.workload)
-    condition = "" if is_proven else f" {singletons.PRECONDITION}"
+    is_known_to_scale = owner.workload is not None and singletons.scaling_evidence(owner.workload)
+    condition = "" if is_known_to_scale else f" {singletons.PRECONDITION}"
     if owner.operator is not None:
         field = (
             "the annotation autoscaling.knative.dev/min-scale"
@@ -43,8 +44,10 @@ def single_replica(owner: Owner) -> Cause:
         )
         remedy = f"Run two pods{condition}: raise {field} in the operator's resource"
         return workload_cause(CauseCode.SINGLE_REPLICA, owner, "runs one pod", remedy, "APP-01")
-    is_scaled = owner.workload is not None and bool(owner.workload.autoscaler or owner.workload.custom_scaler)
-    remedy = f"Run two pods{condition}: set {'the minimum of its autoscaler' if is_scaled else 'spec.replicas'} to 2"
+    has_autoscaler = owner.workload is not None and bool(owner.workload.autoscaler or owner.workload.custom_scaler)
+    remedy = (
+        f"Run two pods{condition}: set {'the minimum of its autoscaler' if has_autoscaler else 'spec.replicas'} to 2"
+    )
     return workload_cause(CauseCode.SINGLE_REPLICA, owner, "runs one pod", remedy, "APP-01", patch=patches.two_replicas)
 
 

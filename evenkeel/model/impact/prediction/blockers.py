@@ -16,7 +16,9 @@ from evenkeel.model.simulation.timeline import Obstacle, ObstacleKind, Timeline
 def find_blockers(timelines: Sequence[Timeline], pods: Sequence[SimulatedPod], cluster: Cluster) -> list[Blocker]:
     """Return the workloads of all namespaces that block the drain in any of its variants, the certain ones first.
 
-    `pods` are those on the drained nodes.
+    `timelines` has one simulation for each variant, which is another order of events or choice of nodes. `pods` are
+    those on the drained nodes. A workload also counts if the provider forces its pods out after a deadline. It is only
+    a `possible` blocker if some variant avoids it, or if it depends on something unknown.
     """
     pods_by_owner: dict[Owner, list[SimulatedPod]] = defaultdict(list)
     for pod in pods:
@@ -27,14 +29,14 @@ def find_blockers(timelines: Sequence[Timeline], pods: Sequence[SimulatedPod], c
         for owner, obstacle in (timeline.forced | timeline.blocked).items():
             if owner in blockers:
                 continue
-            always = all(owner in other.blocked or owner in other.forced for other in timelines)
+            blocks_every_variant = all(owner in other.blocked or owner in other.forced for other in timelines)
             forced = owner not in timeline.blocked
-            staying = [pod for pod in pods_by_owner[owner] if forced or pod not in moved]
+            not_evicted = [pod for pod in pods_by_owner[owner] if forced or pod not in moved]
             blockers[owner] = Blocker(
                 workload=owner.reference,
-                pods=sorted(pod.qualified_name for pod in staying or pods_by_owner[owner]),
+                pods=sorted(pod.qualified_name for pod in not_evicted or pods_by_owner[owner]),
                 forced=forced,
-                possible=not always or _rests_on_unknowns(obstacle, timeline, cluster),
+                possible=not blocks_every_variant or _rests_on_unknowns(obstacle, timeline, cluster),
                 causes=diagnosis.blockage_causes(obstacle, timeline, Scenario.DRAIN),
             )
     return sorted(blockers.values(), key=lambda blocker: (blocker.possible, blocker.workload))

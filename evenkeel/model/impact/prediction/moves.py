@@ -57,6 +57,7 @@ def _final_moves(timeline: Timeline) -> Iterator[Move]:
 
 
 def _describe(move: Move, timeline: Timeline, scenario: Scenario, destinations_known: bool) -> PodMove:
+    """Return the report's entry for a displaced pod: where and when its replacement is Ready, or why it never is."""
     owner = move.pod.owner
     obstacle = timeline.obstacles.get(owner)
     replaced = move.ready_s is not None

@@ -48,15 +48,15 @@ def predict(
     snapshot, cluster = model.snapshot, model.cluster
     scenario = request.scenario
     draining = scenario is Scenario.DRAIN
-    evicts = bool(scenario.traits.maintenance)
+    evicts = bool(scenario.traits.maintenance)  # a drain or an upgrade, as opposed to a failure
     nodes = find_nodes(request, cluster)
-    names = {node.name for node in nodes}
+    node_names = {node.name for node in nodes}
     pods = [pod for node in nodes for pod in pods_on(node)]
     disruption = disruption_of(request, nodes, cluster)
 
     def rows_of(simulated: Disruption) -> list[Row]:
-        all_ways = with_unlucky_orders(cluster, simulated) if isinstance(simulated, Upgrade) else [simulated]
-        return accept(predict_rows(model, profile, scenario, all_ways, names))
+        orders = with_unlucky_orders(cluster, simulated) if isinstance(simulated, Upgrade) else [simulated]
+        return accept(predict_rows(model, profile, scenario, orders, node_names))
 
     def failing_services(simulated: Disruption) -> list[str]:
         """Return the names of the services in scope that exceed their limit, or have an outage that is not waived."""
@@ -67,6 +67,7 @@ def predict(
         ]
 
     timeline = simulate(cluster, disruption, exhaustive=True)
+    # Only evictions can be blocked. Whether they are may depend on the order of events, so several are simulated.
     timelines = _variants(timeline, cluster, disruption) if evicts else []
     blockers = find_blockers(timelines, pods, cluster)
 
@@ -74,20 +75,21 @@ def predict(
     services = sorted(service_impacts(rows, model, profile), key=lambda service: service.name)
     services.sort(key=importance, reverse=True)
 
+    # The gaps are what the prediction could not take into account. With any of them, the verdict is never `pass`.
     gaps = list(unknowns.unread_objects(scenario, cluster, snapshot))
     if profile.control_plane != "hidden" and not snapshot.namespace:
         gaps += unknowns.hidden_control_plane(scenario, nodes, cluster)
     gaps += unknowns.unmodelled_workloads(timeline, pods)
     gaps += _unreachable_now(rows, pods)
     if evicts:
-        gaps += unknowns.stuck_pods(names, snapshot)
+        gaps += unknowns.stuck_pods(node_names, snapshot)
 
     assumptions = list(matrix.assumptions(cluster, snapshot, nodes_fail=not evicts))
     destinations_known = not (snapshot.unread_namespaces or cluster.unknown_nodes)
     moves = read_moves(timeline, pods, scenario, destinations_known=destinations_known)
-    summary = None
+    upgrade_summary = None
     if isinstance(disruption, Upgrade):
-        summary = summarize(disruption, timelines, blockers, services, failing_services)
+        upgrade_summary = summarize(disruption, timelines, blockers, services, failing_services)
         gaps += (caveat.text for caveat in disruption.caveats)
         gaps += unknowns.nodes_left_out(request.names, cluster)
         moves = [move for move in moves if move.ready_s is None]  # all pods move, so list only the stuck ones
@@ -96,12 +98,13 @@ def predict(
             *overload.assumptions(cluster, snapshot),
             *assumptions,
         ]
-    is_stuck = bool(blockers or (summary and (summary.nodes_left or moves)))
+    upgrade_is_incomplete = bool(upgrade_summary and (upgrade_summary.nodes_left or moves))
+    is_stuck = bool(blockers) or upgrade_is_incomplete
     return Prediction(
         verdict=_verdict(is_stuck, services, gaps),
-        upgrade=summary,
+        upgrade=upgrade_summary,
         scenario=scenario,
-        nodes=sorted(names),
+        nodes=sorted(node_names),
         zones=sorted(set(request.names)) if scenario is Scenario.ZONE else [],
         blockers=blockers,
         services=services,
@@ -111,7 +114,7 @@ def predict(
         drain_flags=find_drain_flags(pods) if draining else [],
         down_now=sorted(row.name for row in rows if row.down_reason),
         unknowns=gaps,
-        warnings=list(_shutdown_warnings(names, cluster)) if draining else [],
+        warnings=list(_shutdown_warnings(node_names, cluster)) if draining else [],
         assumptions=[*assumptions, *model.dependencies.gaps],
     )
 

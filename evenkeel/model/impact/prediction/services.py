@@ -94,11 +94,12 @@ def service_impacts(rows: Iterable[Row], model: Model, profile: Profile) -> Iter
     in_scope = {row_name(backend) for backend in model.cluster.backends if has_row(backend, profile)}
     for row in rows:
         if row.shared and model.snapshot.namespace:
-            continue  # they were not read, which is one of the prediction's unknowns
+            continue  # the API and DNS were not read with a single namespace, which is reported as an unknown
         for cell in (cell for cell in row.cells if cell.effect is not Effect.OK):
+            only_dependency_is_unknown = cell.effect is Effect.UNKNOWN and bool(cell.chain)
             if row.shared or row.name in in_scope:
                 yield _impact(row.name, cell, shared=row.shared)
-            elif cell.effect is not Effect.PART and not (cell.effect is Effect.UNKNOWN and cell.chain):
+            elif cell.effect is not Effect.PART and not only_dependency_is_unknown:
                 yield _impact(row.name, replace(cell, allowed_s=None), in_scope=False)
 
 

@@ -77,7 +77,7 @@ def _port_problem(snapshot: Snapshot, request: Request, call: Call) -> _Problem 
     if not call.port:
         return None
     if not request.service.headless:
-        if request.ports or not ports:
+        if request.ports or not ports:  # the Service has the port that is called, or has none to compare it with
             return None
         numbers = " or ".join(dict.fromkeys(str(port.port) for port in ports))
         certainty = Certainty.CERTAIN if request.certain and call.certain else Certainty.LIKELY
@@ -94,9 +94,9 @@ def _port_problem(snapshot: Snapshot, request: Request, call: Call) -> _Problem 
     declared = {port.container_port for container in containers for port in container.ports or ()}
     if call.port in declared or any(port.target == call.port for port in ports):
         return None
-    is_mapped = any(port.port == call.port for port in ports)
-    if not (declared or is_mapped):
+    calls_service_port = any(port.port == call.port for port in ports)
+    if not (declared or calls_service_port):  # nothing shows on which port the pods listen
         return None
     what = "with a port that its pods do not declare, and a headless Service maps no port to its targetPort"
     remedy = "Call the port on which the pods listen, or declare it as a containerPort"
-    return what, remedy, Certainty.LIKELY if is_mapped else Certainty.POSSIBLE
+    return what, remedy, Certainty.LIKELY if calls_service_port else Certainty.POSSIBLE

@@ -203,11 +203,14 @@ def _certificates_by_secret(snapshot: Snapshot) -> dict[SecretKey, list[Certific
 def check_certificate(snapshot: Snapshot, certificate: Certificate) -> Break | None:
     """Return what is wrong with a Certificate at the time of the snapshot: it is expired, overdue or not Ready.
 
-    A Certificate stays Ready while its renewal hangs, so the dates decide.
+    A Certificate stays Ready while its renewal hangs, so the dates are checked first. A renewal counts as stuck once it
+    is overdue by more than `ISSUANCE_S`, or by more than the time that is left until the expiry. A Certificate that is
+    not Ready also gets `ISSUANCE_S` to be issued, unless an attempt has already failed.
 
     Source: cert-manager documentation, "Certificate resource" and the API reference of CertificateStatus.
     """
     status = certificate.status
+    # An age is negative if the time is in the future, and None if it is unknown.
     expired_s = snapshot.age_s(status.get("notAfter"))
     overdue_s = snapshot.age_s(status.get("renewalTime"))
     ready = condition(status, "Ready")

@@ -81,7 +81,12 @@ def check_lookup(snapshot: Snapshot, component: Component, certainty: Certainty)
 
 
 def _name_servers(snapshot: Snapshot) -> list[tuple[Peer, Port]]:
-    """Return the pods that may answer lookups, each with its port. Distributions differ in their labels."""
+    """Return the pods that may answer lookups, each with a port on which it may do so.
+
+    Pods with the label of kube-dns are listed with port 53 and with each numeric UDP targetPort of the kube-dns
+    Service. Distributions differ in their labels, so if there are no such pods, any pod in the DNS namespace of
+    Kubernetes or of OpenShift may be a name server. Each peer's `in_block` decides whether an ipBlock covers it.
+    """
     inventory = snapshot.derive(inventory_of)
     known = inventory.with_labels(NAMESPACE, _DNS_LABELS)
     service = inventory.services.by_key.get((NAMESPACE, "kube-dns"))

@@ -35,11 +35,13 @@ def check_outside_call(snapshot: Snapshot, call: OutsideCall) -> list[Break]:
         return []
     certainty = Certainty.POSSIBLE if call.may_be_link or call.shared else Certainty.LIKELY
     breaks = check_lookup(snapshot, component, certainty) if call.by_name else []
-    named = [port.port for policy in isolating for rule in policy.spec.egress or () for port in rule.ports or ()]
-    ports = [call.port] if call.port else [OTHER_PORT, *(port for port in named if port and port != 53)]
+    rule_ports = [port.port for policy in isolating for rule in policy.spec.egress or () for port in rule.ports or ()]
+    # If the address shows no port, a rule for any port except that of DNS may be meant for this call.
+    ports = [call.port] if call.port else [OTHER_PORT, *(port for port in rule_ports if port and port != 53)]
     host = Peer(outside=True, in_block=None if call.within is None else partial(_match_literal, call.within))
     if any(policies.decide("Egress", client, host, (p, "TCP")).allowed >= Match.LIKELY for p in ports):
         return breaks
+    # A policy with rules was meant to allow something, and so is more likely at fault than a default denial.
     policy = max(isolating, key=lambda candidate: bool(candidate.spec.egress))
     what = f"allows no connection from {call.source} to the address outside the cluster in {call.setting}"
     doubt = policies.may_allow(client, "Egress")

@@ -36,8 +36,11 @@ def check_service(snapshot: Snapshot, service: Service) -> Iterator[Break]:
         for workload in workloads:
             if workload in reported or not _is_endpoint(workload, port):
                 continue
-            is_batch = workload.kind in _BATCH_KINDS
-            if (running and _runs_unprobed(workload)) if is_batch else _is_other_program(workload, port, servers):
+            if workload.kind in _BATCH_KINDS:
+                is_foreign = bool(running) and _runs_unprobed(workload)
+            else:
+                is_foreign = _is_other_program(workload, port, servers)
+            if is_foreign:
                 reported.add(workload)
                 yield _break(service, workload, port, servers or running)
 

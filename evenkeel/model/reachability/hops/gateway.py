@@ -55,18 +55,21 @@ def check_parents(snapshot: Snapshot, route: Route) -> list[Break]:
             refused.append(misplaced)
         elif gateway is None or not gateway.spec.listeners:
             has_unseen_parent = True
-        elif isinstance(listeners := _attach(snapshot, route, path, parent, gateway), Break):
-            refused.append(listeners)
+        elif isinstance(listeners_or_break := _attach(snapshot, route, path, parent, gateway), Break):
+            refused.append(listeners_or_break)
         else:
-            attached += ((gateway, listener) for listener in listeners)
+            attached += ((gateway, listener) for listener in listeners_or_break)
     reported = list(_reported_refusals(route)) if snapshot.live else []
-    is_attached = max(len(refused), sum(not refusal.partial for refusal in reported)) < len(parents)
-    limit = min((refusal.certainty for refusal in refused), default=Certainty.CERTAIN)
+    # The route's status may report the same refusals that were found above, so the two counts are not added.
+    refusing_parents = max(len(refused), sum(not refusal.partial for refusal in reported))
+    has_other_parent = refusing_parents < len(parents)
+    # That no parent serves the route is only as certain as the least certain refusal.
+    lowest_certainty = min((refusal.certainty for refusal in refused), default=Certainty.CERTAIN)
     breaks = [
-        replace(refusal, partial=refusal.partial or is_attached or refusal.certainty > limit)
+        replace(refusal, partial=refusal.partial or has_other_parent or refusal.certainty > lowest_certainty)
         for refusal in (*refused, *reported)
     ]
-    return breaks + _check_listeners(snapshot, attached, has_unseen_parent or limit < Certainty.CERTAIN)
+    return breaks + _check_listeners(snapshot, attached, has_unseen_parent or lowest_certainty < Certainty.CERTAIN)
 
 
 def _check_namesakes(snapshot: Snapshot, route: Route, path: str, parent: ParentReference) -> Break | None:
@@ -92,10 +95,14 @@ def _attach(
 ) -> Sequence[Listener] | Break:
     """Return the listeners that take the route, or the break with the first requirement that none of them meets.
 
+    Each requirement narrows the listeners that the earlier ones have left. In a cluster, a requirement that no listener
+    meets is ignored if the route's status says that this parent has accepted it.
+
     Source: Gateway API reference, ParentReference, Listener and AllowedRoutes.
     """
     listeners = gateway.spec.listeners or []
     names = ", ".join(listener.name for listener in listeners)
+    # Each entry has a test, the text that follows "has no listener", and the field and value to report.
     requirements: list[tuple[Callable[[Listener], bool], str, str, object]] = [
         (
             lambda listener: (

@@ -56,6 +56,10 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
 def _check_protocol(snapshot: Snapshot, target: RouteTarget, service: Service, port: ServicePort) -> Iterator[Break]:
     """Yield a break if the controller uses a different protocol than the backend's probes or `appProtocol` show.
 
+    The controller uses the protocol in the annotation `backend-protocol`, or HTTP by default. It must contradict every
+    protocol that the pods are seen to serve. The break is less certain if the controller is only guessed, or if the
+    only evidence is `appProtocol`. Only ingress-nginx and the AWS Load Balancer Controller are checked.
+
     Source: the annotation `backend-protocol` in the documentation of both controllers.
     """
     route, controller = target.route, controller_of(snapshot, target)
@@ -63,16 +67,19 @@ def _check_protocol(snapshot: Snapshot, target: RouteTarget, service: Service, p
     key = f"{prefix}backend-protocol"
     annotations = {**route.annotations, **(service.annotations if controller.product == ALB else {})}
     spoken = annotations.get(key, "").strip().upper() or "HTTP"
-    limit = Certainty.CERTAIN if controller.is_shown else Certainty.LIKELY if key in annotations else Certainty.POSSIBLE
+    if controller.is_shown:
+        max_certainty = Certainty.CERTAIN
+    else:
+        max_certainty = Certainty.LIKELY if key in annotations else Certainty.POSSIBLE
     if controller.product == NGINX and annotations.get(f"{prefix}ssl-passthrough") == "true":
-        spoken, limit = "HTTPS", Certainty.POSSIBLE  # only if a flag of the controller enables it
+        spoken, max_certainty = "HTTPS", Certainty.POSSIBLE  # only if a flag of the controller enables it
     elif spoken == "HTTP" and annotations.get(f"{prefix}backend-protocol-version") == "GRPC":
         spoken = "GRPC"
     servers = (component for component in snapshot.derive(inventory_of).behind(service) if component.serves)
     served = {p for server in servers for c in server.spec.running_containers for p in _probed_protocols(c, port)}
     evidence = "the probes of its pods use"
     if not served and (port.app_protocol or "").upper() == "HTTPS":
-        served, evidence, limit = {"HTTPS"}, "its appProtocol is", Certainty.POSSIBLE
+        served, evidence, max_certainty = {"HTTPS"}, "its appProtocol is", Certainty.POSSIBLE
     if served and all((spoken, protocol) in _CONTRADICTIONS for protocol in served):
         name = "/".join(service.key)
         yield Break(
@@ -82,7 +89,7 @@ def _check_protocol(snapshot: Snapshot, target: RouteTarget, service: Service, p
             what=f"sends {spoken} to port {port.port} of Service {name}, but {evidence} {min(served)}",
             summary=f"{route.reference} uses the wrong protocol",
             remedy=f"Set the annotation {key} to the protocol of that port",
-            certainty=min(limit, *(_CONTRADICTIONS[spoken, protocol] for protocol in served)),
+            certainty=min(max_certainty, *(_CONTRADICTIONS[spoken, protocol] for protocol in served)),
             path=f"metadata.annotations[{key}]",
             value=spoken,
             target=f"{service.name} {port.port}",
@@ -109,7 +116,10 @@ def _probed_protocols(container: Container, port: ServicePort) -> Iterator[str]:
 
 
 def _check_target_type(snapshot: Snapshot, target: RouteTarget, service: Service) -> Iterator[Break]:
-    """Instance targets are node ports. The class's parameters, which are not read, may set another target type.
+    """Yield a break if an AWS load balancer sends requests to node ports, but the Service is of type ClusterIP.
+
+    The target type `instance` means node ports, and `ip` means pods. The break is less certain if the IngressClass has
+    parameters, because they are not read and may set another target type.
 
     Source: AWS Load Balancer Controller documentation, "Ingress annotations" and "IngressClass".
     """

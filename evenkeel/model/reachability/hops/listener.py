@@ -48,6 +48,13 @@ def check_service(snapshot: Snapshot, service: Service) -> Iterator[Break]:
 
 
 def _problem(workload: Workload, port: ServicePort) -> str:
+    """Return why the workload's only container may not listen on the port's targetPort, or an empty string.
+
+    There are two such cases. In the first, its settings name only loopback addresses, and one of them is for the
+    targetPort. In the second, its settings and its probes agree on another port, and no probe, setting or ConfigMap
+    mentions the targetPort. The second case is skipped if the container declares the targetPort among several named
+    ports.
+    """
     if len(workload.containers) != 1 or is_metrics_port_name(port.name):
         return ""
     container = workload.containers[0][1]
@@ -58,23 +65,25 @@ def _problem(workload: Workload, port: ServicePort) -> str:
     text = _settings(container)
     addresses = _ADDRESS.findall(text)
     loopback = [found for address in addresses if (found := _LOOPBACK.fullmatch(address))]
-    numbers = {
+    configured_ports = {
         *_PORT.findall(text),
         *(address.rpartition(":")[2] for address in addresses if re.search(r":\d+$", address)),
     }
-    is_target = any(match[1] == target if match[1] else not numbers or target in numbers for match in loopback)
-    if is_target and len(loopback) == len(addresses):
+    # An address without a port is for the targetPort, unless the settings name only other ports.
+    may_use_target = not configured_ports or target in configured_ports
+    is_target_on_loopback = any(match[1] == target if match[1] else may_use_target for match in loopback)
+    if is_target_on_loopback and len(loopback) == len(addresses):
         return f"container {container.name} may listen only on the loopback address"
-    if not numbers or not target.isdigit():
+    if not configured_ports or not target.isdigit():
         return ""
-    names = {declared_port.name: declared_port.container_port for declared_port in container.ports or ()}
-    probed = {str(names.get(str(probed_port), probed_port)) for probed_port in probed_ports(container)}
-    if target in probed or probed.isdisjoint(numbers) or (declared and len(names) > 1):
+    ports_by_name = {declared_port.name: declared_port.container_port for declared_port in container.ports or ()}
+    probed = {str(ports_by_name.get(str(probed_port), probed_port)) for probed_port in probed_ports(container)}
+    if target in probed or probed.isdisjoint(configured_ports) or (declared and len(ports_by_name) > 1):
         return ""
     files = (content for _, _, content in config_map_entries(workload))
     if any(re.search(rf"(?<!\d){target}(?!\d)", content) for content in (text, *files)):
         return ""
-    return f"the settings and probes of container {container.name} show only port {min(probed & numbers)}"
+    return f"the settings and probes of container {container.name} show only port {min(probed & configured_ports)}"
 
 
 def _settings(container: Container) -> str:

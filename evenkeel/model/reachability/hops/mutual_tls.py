@@ -112,19 +112,21 @@ def _strict_policy(inventory: Inventory, server: Component, port: ServicePort) -
     The most specific setting that is not UNSET decides, in this order: port, workload, namespace and mesh.
     """
     policies = inventory.snapshot.list_objects(PeerAuthentication)
-    roots = {component.namespace for component in inventory.with_labels(ANY_NAMESPACE, {"app": "istiod"})} or {
-        "istio-system"
-    }
+    # A policy without a selector in Istio's root namespace applies to the whole mesh.
+    istiods = inventory.with_labels(ANY_NAMESPACE, {"app": "istiod"})
+    root_namespaces = {component.namespace for component in istiods} or {"istio-system"}
     declared = (
         declared_port.container_port
         for declared_port in Peer.of(server).ports
         if targets_container_port(port, declared_port)
     )
     number = str(next(declared, port.target))
+    # Each entry has a rank, a mode and its policy. The ranks are 0 for port, 1 for workload, 2 for namespace and 3 for
+    # mesh.
     settings: list[tuple[int, str, PeerAuthentication]] = []
     for policy in policies:
         spec, is_local = policy.typed_spec, policy.namespace == server.namespace
-        if policy.namespace_wide and (is_local or policy.namespace in roots):
+        if policy.namespace_wide and (is_local or policy.namespace in root_namespaces):
             settings.append((2 if is_local else 3, policy.mode, policy))
         elif is_local and spec.selector and selectors.matches_map(spec.selector.match_labels, server.pod_labels):
             settings.append((1, policy.mode, policy))
@@ -134,4 +136,7 @@ def _strict_policy(inventory: Inventory, server: Component, port: ServicePort) -
     deciding = min(
         (setting for setting in settings if setting[1] != "UNSET"), key=lambda setting: setting[0], default=None
     )
-    return deciding[2] if deciding is not None and deciding[1] == "STRICT" else None
+    if deciding is None:
+        return None
+    _, mode, deciding_policy = deciding
+    return deciding_policy if mode == "STRICT" else None

@@ -75,13 +75,13 @@ def _closed_tunnel(snapshot: Snapshot, request: Request, servers: Sequence[Peer]
     if not all(server.component is not None and is_ambient(known, server.component) for server in servers):
         return
     decisions = [policies.decide("Ingress", Peer(anyone=True), server, _TUNNEL) for server in servers]
-    if any(decision.allowed is not Match.NO for decision in decisions) or all(
-        p.protocol != "TCP" for p in request.ports
-    ):
+    is_tunnel_closed = all(decision.allowed is Match.NO for decision in decisions)
+    if not is_tunnel_closed or all(port.protocol != "TCP" for port in request.ports):
         return
-    if not is_exposed(request.service) and all(
-        r.service is not request.service for r in snapshot.derive(routed_requests)
-    ):
+    gets_outside_requests = is_exposed(request.service) or any(
+        routed.service is request.service for routed in snapshot.derive(routed_requests)
+    )
+    if not gets_outside_requests:
         refusal = _refusal(policies, request, _Side("Ingress", servers[0], decisions[0], _TUNNEL))
         yield replace(refusal, certainty=Certainty.POSSIBLE)
 
@@ -104,6 +104,12 @@ def _best_connection(
 
 
 def _refusal(policies: Policies, request: Request, side: _Side) -> Break:
+    """Return the break for a request that the NetworkPolicies of one side, the client or the server, refuse.
+
+    The break is as certain as the request itself, with two exceptions. Its certainty is POSSIBLE if there is a `doubt`,
+    which is a reason why the connection may work anyway. It is at most LIKELY if the client is a proxy whose pods are
+    not in the input, unless the refused port is the tunnel of Istio's ambient mode.
+    """
     # A policy with rules was meant to allow something, and so is more likely at fault than a default denial.
     is_ingress = side.direction == "Ingress"
     policy = max(
@@ -121,13 +127,13 @@ def _refusal(policies: Policies, request: Request, side: _Side) -> Break:
     what = f"allows no connection from {client} to port {ports} of the pods of {service}"
     doubt = policies.may_allow(side.own, side.direction)
     certainty = request.certainty
-    is_unseen = request.origin is Origin.PROXY and not request.clients
+    is_unseen_proxy = request.origin is Origin.PROXY and not request.clients
     if side.decision.allowed is Match.UNLIKELY:
         doubt = "that depends on where the client runs, and on the network plugin"
-        if is_unseen:
+        if is_unseen_proxy:
             what = f"allows only some clients on port {ports} of the pods of {service}"
             doubt = f"{client} is not in the input: add its manifests, or audit the cluster with its namespace"
-    elif is_unseen and side.port != _TUNNEL:
+    elif is_unseen_proxy and side.port != _TUNNEL:
         what, certainty = f"{what}, unless that runs in their namespace", Certainty.LIKELY
         # Charts without a namespace go to `default`, K3s has its controller in `kube-system`, and many Gateways have
         # their proxies beside them.

@@ -58,6 +58,11 @@ def _check_unrouted(snapshot: Snapshot, service: Service) -> Iterator[Break]:
 
 
 def _dangling_targets(snapshot: Snapshot) -> list[RouteTarget]:
+    """Return the references of routes to Services that do not exist.
+
+    A reference is left out if it gets no requests, if it names a Knative Service, or if its namespace was not read. The
+    result is empty if the Services or Knative Services could not be read.
+    """
     if not snapshot.unreadable.keys().isdisjoint((Service, KnativeService)):
         return []
     inventory = snapshot.derive(inventory_of)
@@ -101,13 +106,16 @@ def check_backend(snapshot: Snapshot, target: RouteTarget, service: Service) -> 
     route = target.route
     name = "/".join(target.service)
     ports = service.spec.ports or []
-    any_port = service.spec.type == "ExternalName" and not ports
-    if not isinstance(route, Ingress | Route):
-        any_port = service.spec.type == "ExternalName" or not target.port
+    if isinstance(route, Ingress | Route):
+        accepts_any_port = service.spec.type == "ExternalName" and not ports
+    else:  # the custom resource of a proxy, such as Traefik's IngressRoute
+        accepts_any_port = service.spec.type == "ExternalName" or not target.port
     used = backend_ports(snapshot, target, service)
-    is_named = any(target.port in (port.port, port.name) for port in ports)
+    names_service_port = any(target.port in (port.port, port.name) for port in ports)
     controller = controller_of(snapshot, target)
-    if not any_port and not is_named and not (used and controller.product == NGINX and controller.is_shown):
+    # If the route names no port of the Service, `used` has the ports whose targetPort it names instead.
+    nginx_finds_port = bool(used) and controller.product == NGINX and controller.is_shown
+    if not (accepts_any_port or names_service_port or nginx_finds_port):
         problem = f"Service {name} has no port {target.port}" if target.port else f"names no port of Service {name}"
         port_list = ", ".join(f"{port.name} {port.port}".strip() for port in ports) or "none"
         certainty = Certainty.CERTAIN

@@ -36,11 +36,16 @@ def build_backends(
 ) -> list[Backend]:
     """Return the backends of all namespaces, and add each to its pods.
 
+    Services that select the same pods share one backend. Each workload that is behind no Service then gets a backend of
+    its own, except for Jobs, CronJobs and workloads that another object controls. Arbiters, which vote in an election
+    but serve no requests, belong to no backend.
+
     Raises:
         Unreadable: The Services or workloads could not be read.
     """
     services = Services(snapshot, profile)
     arbiters = snapshot.derive(roles.find_arbiters)
+    # The key is what the Services select and the role that they ask for. The value is the pods, Services and workloads.
     groups: dict[tuple[object, object], tuple[list[SimulatedPod], list[Service], list[Workload]]] = {}
     for service in sorted(snapshot.list_objects(Service), key=_naming_order):
         if owner := _owner_of_leader(service, owners, services):
@@ -90,10 +95,12 @@ def _owner_of_leader(service: Service, owners: Sequence[Owner], services: Servic
         return None
     labelled = run_time_labels(services.snapshot, service)
     if service.spec.selector:
+        # These workloads would be selected if their pods got more labels at run time.
         candidates = list(labelled)
     elif service.headless or service.spec.type == "ExternalName":
         return None
     else:
+        # Patroni's pods have the name of their cluster, and so that of the Service, as the value of a label.
         neighbors = (
             workload for workload in services.snapshot.derive(all_workloads) if workload.namespace == service.namespace
         )
@@ -180,10 +187,17 @@ def _port_names(pod: SimulatedPod) -> set[str]:
 def _service_backend(
     pods: list[SimulatedPod], services: list[Service], workloads: list[Workload], profile: Profile, *, to_leader: bool
 ) -> Backend:
+    """Return the backend for Services that select the same pods, and work out how requests reach those pods.
+
+    If the pods elect a leader and the Services select only some pods of one owner, they select a role that can move, so
+    the backend gets all pods of that owner. `to_leader` says that the Services are already known to lead only to the
+    leader. As a side effect, the owners are marked as not modelled if a Service also sends requests to pods that are
+    not Ready.
+    """
     owners = list(dict.fromkeys(pod.owner for pod in pods))
     election = declared_election(services, len(pods)) or next(filter(None, map(_election, owners)), None)
     selector = services[0].spec.selector or {}
-    if POD_NAME_LABEL in selector:
+    if POD_NAME_LABEL in selector:  # no other member can take over from a pod that is selected by its name
         election = None
     unfiltered = [service for service in services if not service.headless and service.spec.publish_not_ready_addresses]
     if len(pods) > 1 and unfiltered:
@@ -192,17 +206,20 @@ def _service_backend(
                 f"{unfiltered[0].reference} has publishNotReadyAddresses, so pods get requests that they can't serve"
             )
             owner.unmodelled = owner.unmodelled or reason
-    follows_leader = election is not None and len(owners) == 1 and len(pods) == 1 < len(owners[0].pods)
-    if election is not None and len(owners) == 1 and len(pods) < len(owners[0].pods):
+    selects_role = election is not None and len(owners) == 1 and len(pods) < len(owners[0].pods)
+    follows_leader = selects_role and len(pods) == 1
+    if selects_role:
         pods = owners[0].pods  # any member can take over the role that the Service selects
     if not workloads:
         workloads = [owner.workload for owner in owners if owner.workload and owner.kind not in BATCH_KINDS]
-    external = [
+    external_local = [
         service
         for service in services
         if service.spec.external_traffic_policy == "Local" and service.spec.type in ("LoadBalancer", "NodePort")
     ]
-    unchecked = not profile.access.node_ports_health_checked and any(s.spec.type == "NodePort" for s in external)
+    has_unchecked_node_port = not profile.access.node_ports_health_checked and any(
+        s.spec.type == "NodePort" for s in external_local
+    )
     return Backend(
         services[0].reference,
         pods,
@@ -210,9 +227,9 @@ def _service_backend(
         workloads,
         election=election,
         follows_leader=to_leader or follows_leader or (election is not None and election.has_proxy),
-        needs_pod_per_node=unchecked or any(s.spec.internal_traffic_policy == "Local" for s in services),
+        needs_pod_per_node=has_unchecked_node_port or any(s.spec.internal_traffic_policy == "Local" for s in services),
         selects_revision=not selector.keys().isdisjoint(REVISION_LABELS.values()) and not services[0].controller,
-        node_health_checked=bool(external)
+        node_health_checked=bool(external_local)
         and (profile.access.node_ports_health_checked or profile.access_detection_s > 0),
     )
 

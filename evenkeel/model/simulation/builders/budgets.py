@@ -31,13 +31,20 @@ def attach_budgets(snapshot: Snapshot, pods: LabelIndex[SimulatedPod]) -> None:
 
 
 def _compute(resource: PodDisruptionBudget, pods: Sequence[SimulatedPod], live: bool) -> Budget:
+    """Return how many of the budget's pods are healthy, how many must stay, and why it blocks all evictions, if so.
+
+    A budget may also block evictions only after an autoscaler has scaled its workloads down to their minimum. That is
+    recorded separately, in `Budget.problem_at_minimum`.
+    """
     owners = [owner for owner in dict.fromkeys(pod.owner for pod in pods) if owner.kind != "Pod"]
     minimum = sum(map(_minimum_replicas, owners))
+    # For manifests, only a limited number of replicas is simulated. The others count as healthy.
     not_simulated = 0 if live else minimum - sum(owner.replicas for owner in owners)
     healthy = sum(pod.ready for pod in pods) + not_simulated
     spec = resource.spec
     if spec.max_unavailable is None and spec.min_available is None:
         return Budget(resource, healthy, 0, "it sets neither minAvailable nor maxUnavailable")
+    # With maxUnavailable or a percentage, Kubernetes counts the owners' desired replicas instead of the existing pods.
     uses_scale = spec.max_unavailable is not None or isinstance(spec.min_available, str)
     if uses_scale and (problem := _scale_problem(resource, owners)):
         return Budget(resource, healthy, 0, problem)

@@ -94,7 +94,7 @@ def read_placement(factory: PodFactory) -> tuple[ClusterState, list[Owner]]:
         if csi_node.name in nodes:
             nodes[csi_node.name].volume_limits = csi_node.volume_limits
     missing = {pod.spec.node_name for pod in pods} - nodes.keys()
-    if missing and not nodes:
+    if missing and not nodes:  # no node was read, so make up those that the pods name, and spare ones to move to
         is_one_node = snapshot.source == "dump" and len(missing) == 1 and len(pods) >= MIN_PODS_OF_ONLY_NODE
         spares = [] if is_one_node else [f"another-node-{number}" for number in range(1, SPARE_NODES + 1)]
         keys = synthetic.topology_keys(pod.spec for pod in pods)
@@ -112,6 +112,10 @@ def read_placement(factory: PodFactory) -> tuple[ClusterState, list[Owner]]:
 
 
 def _assemble(snapshot: Snapshot, profile: Profile, state: ClusterState, owners: list[Owner]) -> Cluster:
+    """Return the cluster for pods that are already placed on nodes, with their backends, budgets and dependencies.
+
+    Each `unknown_` value is the reason why that part of the cluster could not be read, or None if it is known.
+    """
     pods = [pod for owner in owners for pod in owner.pods]
     index = LabelIndex((pod.info.namespace, pod.info.labels, pod) for pod in pods)
     backends = build_backends(snapshot, profile, owners, index)
@@ -244,6 +248,11 @@ def _control_plane(snapshot: Snapshot, profile: Profile) -> dict[str, list[str]]
 
 
 def _autoscaler(snapshot: Snapshot, state: ClusterState, backends: Sequence[Backend]) -> Autoscaler | None:
+    """Return the cluster's node autoscaler, or None if there is no sign of one.
+
+    It is Karpenter if there are NodePools. It is Cluster Autoscaler if its status ConfigMap or its workload exists. The
+    result is always None for manifests and for a snapshot of a single namespace.
+    """
     if not snapshot.live or snapshot.namespace:
         return None
 

@@ -112,7 +112,10 @@ def _service_names(resource: Object) -> Sequence[str]:
 
 
 def _resources(snapshot: Snapshot) -> Iterator[Object]:
-    """Yield the custom resources that create pods, unless the manifests have those, as a dump of a cluster does."""
+    """Yield the custom resources that create pods, except those that already own a workload or pod in the input.
+
+    The input has such workloads and pods if it is a dump of a cluster.
+    """
     candidates = [
         replace(obj, metadata=replace(obj.metadata, namespace=obj.namespace or "default"), unplaced=not obj.namespace)
         for obj in snapshot.other_objects
@@ -172,11 +175,13 @@ def _decode(operand: Manifest, resource: Object, operator_version: str) -> Objec
 def _placeholders(resources: Sequence[Object], snapshot: Snapshot) -> Iterator[Object]:
     """Yield a placeholder behind the Services of each resource, and behind each other Service that may select its pods.
 
-    Such a Service selects no pod of the manifests, and its selector mentions the name or kind of the resource.
+    Such a Service selects no pod of the manifests, and its selector mentions the name or kind of the resource. The
+    Services that the operator would create are yielded too, unless the manifests already have them.
     """
     services = {service.key: service for service in snapshot.list_objects(Service)}
     unmatched = [service for service in services.values() if _selects_nothing(service, snapshot)] if resources else []
-    for resource in sorted(resources, key=lambda resource: -len(resource.name)):  # the longest name that is mentioned
+    # If a selector mentions the names of several resources, the one with the longest name gets the Service.
+    for resource in sorted(resources, key=lambda resource: -len(resource.name)):
         names = [pattern.format(resource.name) for pattern in _service_names(resource) or ("{}",)]
         own = [service for service in unmatched if _may_select(service, resource, names)]
         unmatched = [service for service in unmatched if service not in own]

@@ -34,6 +34,10 @@ def _reported_failure(workload: Workload) -> str:
 
 
 def _missing_objects(workload: Workload) -> Iterator[str]:
+    """Yield a description of each object or ConfigMap key that a new pod needs, but that is missing or being deleted.
+
+    An object counts as missing only if the snapshot is known to list all objects of its kind.
+    """
     snapshot = workload.snapshot
     priority_class = workload.spec.priority_class_name
     custom_class = priority_class and not priority_class.startswith("system-") and _is_listed(snapshot, PriorityClass)

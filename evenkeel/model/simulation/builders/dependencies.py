@@ -23,6 +23,11 @@ def link_backends(
     """Return the dependencies between backends, and record them in `Backend.needs` and `Owner.starts_after`.
 
     A target that is only some pods of a backend, or that has no pods, becomes a backend that is not in `backends`.
+
+    Each edge of the graph says that one workload or Service depends on another, and becomes a link between their
+    backends. `Backend.needs` gets only the dependencies without which requests inside the cluster may fail, and whose
+    target has Ready pods now. Its value is True if the dependency is known to be hard. `Owner.starts_after` gets the
+    backends that a new pod waits for.
     """
     by_reference = _by_reference(backends)
     targets = _Targets(Services(snapshot, profile), by_reference)
@@ -40,6 +45,7 @@ def link_backends(
     for source, target, edge in links:
         if edge.strength is not Strength.SOFT and not edge.external_only and target.serving:
             source.needs[target] = source.needs.get(target, False) or edge.strength is Strength.HARD
+            # If a Service prefers endpoints near the caller, it matters where the caller's pods run.
             if snapshot.live and any(map(preference_of, target.services)):
                 target.near_callers = list(dict.fromkeys([*target.near_callers, *source.pods]))
     return links

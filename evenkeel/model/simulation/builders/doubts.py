@@ -13,7 +13,13 @@ _ADVICE = f"(if it survives that, annotate it with {replication.STATE_ANNOTATION
 
 
 def find_doubt(backend: Backend) -> Doubt | None:
-    """Return what is unknown about the loss of the backend's pods, or None if the simulation decides that."""
+    """Return what is unknown about the loss of the backend's pods, or None if the simulation decides that.
+
+    A `Doubt` has the number of pods that the backend is known to be able to lose, and the reason why more is not known.
+    The first reason that applies is returned: the pods hold state that they may not replicate, the quorum of their
+    product is unclear, they may be peers of an unknown product, or some of them may not serve the Service's port. A
+    workload is skipped if an annotation declares how it handles state.
+    """
     if not backend.services or len(backend.pods) < 2:
         return None
     workloads = [workload for workload in backend.workloads if workload.replicated]
@@ -25,7 +31,7 @@ def find_doubt(backend: Backend) -> Doubt | None:
     for workload in sorted(workloads, key=lambda workload: workload.effective_replicas):
         if replication.is_state_declared(workload):
             continue
-        if stands_for_resource(workload):
+        if stands_for_resource(workload):  # it was made up to represent the pods of an operator's custom resource
             if backend.election is not None and backend.election.doubt:
                 reason = f"{backend.election.doubt} (add the KafkaTopics to the manifests)"
                 return Doubt(_tolerated(backend.election), reason, outlasts_election=True, code=ReasonCode.NOT_MODELLED)

@@ -103,6 +103,7 @@ def unprobed_behind_proxy(spec: PodSpec) -> list[Container]:
     ]
     if any(container.readiness_probe or container.startup_probe for container in applications):
         return []
+    # The containers of a pod share their network, so another container's probe may check an application's port.
     ports = {port.container_port for container in applications for port in container.ports or ()}
     probes = (
         probe for container in containers for probe in (container.readiness_probe, container.startup_probe) if probe
@@ -175,9 +176,11 @@ def _shutdown_steps(serves_s: float, exits_s: float, registration: Registration)
 
 
 def _shutdown(spec: PodSpec, sigterm_delay_s: float | None) -> _Shutdown:
-    """Return how the pod ends.
+    """Return for how long a deleted pod still serves, and whether its grace period cuts its shutdown short.
 
-    All regular containers get SIGTERM at once, after their own preStop hooks. Sidecar containers stop after them.
+    All regular containers get SIGTERM at once, after their own preStop hooks. Sidecar containers stop after them. The
+    pod therefore serves until its first application or proxy container stops, or until the grace period ends. If a
+    container is killed at that point, the result also has the time that the containers would have needed.
 
     Source: Kubernetes documentation, "Sidecar Containers".
     """

@@ -69,7 +69,10 @@ class PodFactory:
     def new_pod(
         self, owner: Owner, labels: Mapping[str, str], spec: PodSpec, claims: tuple[Claim, ...], node: NodeInfo | None
     ) -> PodInfo:
-        """Return the pod that the owner would create now. A DaemonSet's or static pod is tied to `node`."""
+        """Return the pod that the owner would create now, with the priority that admission would give it.
+
+        The pod is tied to `node` if it is a DaemonSet's pod or a static pod, or if its template sets `nodeName`.
+        """
         name = spec.priority_class_name
         priority_class = self._priority_classes.get(name) if name else self._default_class
         priority = priority_class.value if priority_class else spec.priority or SYSTEM_PRIORITIES.get(name, 0)

@@ -136,6 +136,10 @@ def topology_keys(specs: Iterable[PodSpec]) -> set[str]:
 def place_manifests(factory: PodFactory, arrangement: Arrangement) -> tuple[ClusterState, list[Owner]]:
     """Return made-up nodes in three zones with the pods that the manifests would create, and the pods' owners.
 
+    Each workload and each bare Pod gives a template, which is its owner, its pod labels and its pod spec. The specs are
+    adapted to the made-up nodes, enough nodes are created for the largest workload, and the pods are then placed one
+    owner at a time.
+
     Raises:
         Unreadable: The workloads could not be read.
     """
@@ -175,6 +179,7 @@ def place_manifests(factory: PodFactory, arrangement: Arrangement) -> tuple[Clus
     nodes_by_service: dict[str, list[NodeInfo]] = defaultdict(list)
     for owner, labels, spec in templates:
         services = [service.reference for service in owner.workload.services] if owner.workload is not None else []
+        # These are the nodes of the pods that are already behind one of this owner's Services.
         peers = max((nodes_by_service[service] for service in services), key=len, default=[])
         owner.pods = list(_place_pods(factory, state, arrangement, owner, labels, spec, peers))
         for service in services:
@@ -196,7 +201,11 @@ def _place_pods(
     spec: PodSpec,
     peers: Sequence[NodeInfo],
 ) -> Iterator[SimulatedPod]:
-    """Yield the owner's pods. `peers` has the node of each pod that other workloads have behind the same Service."""
+    """Create the owner's pods, bind each one to a node in `state`, and yield it.
+
+    A pod goes to the node to which one of its claims is already attached, and otherwise to the node that `_choose_node`
+    picks. `peers` has the node of each pod that other workloads have behind the same Service.
+    """
     if owner.kind in REVISION_LABELS:
         labels = {**labels, REVISION_LABELS[owner.kind]: owner.name}
     if owner.kind == "DaemonSet":
@@ -261,9 +270,15 @@ def _choose_node(
     used: list[NodeInfo],
     peers: Sequence[NodeInfo],
 ) -> NodeInfo:
-    """Return the first feasible node that satisfies the pod's preferences best.
+    """Return the node for the owner's next pod.
 
-    If there is none, the owner is marked as not modelled, and its pod is placed as if there were more zones.
+    `used` has the nodes of the owner's earlier pods, and `peers` has those of other pods behind the same Service. The
+    candidates are first ordered by the arrangement: SPREAD alternates between zones and avoids the peers, and PACKED
+    stays close to them. Nodes that already have as many of these pods as is plausible come last. Of the nodes that the
+    scheduler accepts, the first one with the fewest violations of preferred separation is chosen.
+
+    If the scheduler accepts none, the owner is marked as not modelled, and its pod is placed as if there were more
+    zones.
     """
     nodes = list(scheduler.candidate_nodes(pod, state))
     if owner.kind == "DaemonSet":

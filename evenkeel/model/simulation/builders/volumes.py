@@ -54,6 +54,7 @@ class Volumes:
         modes = spec.access_modes or ()
         single_node = bool(modes) and MULTI_NODE_ACCESS_MODES.isdisjoint(modes)
         volume = self._volumes.get(spec.volume_name)
+        # `affinity` selects the nodes that can reach the volume. None means that every node can.
         if volume is None:
             storage_class = self._default_class if spec.storage_class_name is None else spec.storage_class_name
             node_local = self._is_local_class(storage_class) or _has_local_provisioner(existing)
@@ -61,7 +62,7 @@ class Volumes:
         else:
             affinity = _volume_affinity(volume)
             node_local = volume.spec.local is not None or volume.spec.host_path is not None or _names_host(affinity)
-            if affinity is not None and node is not None and node.synthetic:  # it has other labels
+            if affinity is not None and node is not None and node.synthetic:  # a made-up node lacks the real labels
                 affinity = None if node_local else _in_zones([node.zone])
         if node_local and node is not None and (volume is None or affinity is None):
             affinity = _selector(NodeSelectorTerm(match_fields=[_one_of("metadata.name", [node.name])]))

@@ -71,14 +71,18 @@ def _recreate(simulation: Simulation, owner: Owner) -> Process:
 
 
 def rolling_update(simulation: Simulation, owner: Owner, max_surge: int, max_unavailable: int) -> Process:
-    """Scale a new ReplicaSet up and the old one down, within the given numbers of pods."""
+    """Scale a new ReplicaSet up and the old one down, within the given numbers of pods.
+
+    Each round creates as many new pods as `max_surge` allows, and deletes as many old pods as `max_unavailable` allows.
+    If it can delete none, it waits for a change. The rollout is stuck if nothing changes any more.
+    """
     template = max(owner.pods, key=lambda pod: pod.start_order)
     if not max_unavailable:
-        simulation.timeline.awaited.add(owner)
+        simulation.timeline.awaited.add(owner)  # the rollout depends on a new pod being admitted and scheduled
     if max_surge:
         simulation.timeline.surged.append(owner)
     if _is_routine(simulation, template, max_surge, max_unavailable):
-        return
+        return  # it is sure to end without an outage, so it need not be simulated
     revision = next_revision(simulation, template)
     old_pods = list(owner.pods)
     new_pods: list[SimulatedPod] = []

@@ -135,6 +135,7 @@ def _describe(cluster: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]
 
     if is_hibernated or unstructured.text(cluster.spec, "enablePDB") == "false":
         return
+    # Each entry maps the suffix of a budget's name to its selector and its minAvailable.
     budgets = {"-primary": (primary, 1), "": (replicas, instances - 2)}
     window = unstructured.mapping(cluster.spec, "nodeMaintenanceWindow")
     if window.get("inProgress") is True and window.get("reusePVC") is not False:

@@ -83,6 +83,12 @@ def _node_set_pods(cluster: CustomResource, node_set: Manifest, suffix: str) -> 
 
 
 def _describe_elasticsearch(cluster: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]:
+    """Yield the workloads, Services and PodDisruptionBudget that stand for an Elasticsearch resource.
+
+    Each node set becomes a workload, and each Service is marked with the number of pods that it needs. The masters need
+    a majority. The data nodes can lose one pod, or half of their pods if shards are allocated with awareness of zones.
+    If the same pods have both roles, the stricter number applies.
+    """
     node_sets = [
         node_set for node_set in unstructured.mappings(cluster.spec, "nodeSets") if operands.count(node_set, "count")
     ]

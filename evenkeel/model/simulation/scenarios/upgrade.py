@@ -69,15 +69,17 @@ def _unlucky_orders(cluster: Cluster, upgrade: Upgrade) -> list[Disruption]:
 
     A provider may drain any nodes together or in quick succession. In a large pool, simulating a few random orders
     would miss the order that is worst for a particular backend.
+
+    The result is empty if no pool has a known provider and every pool is upgraded one node at a time.
     """
     strategy_of = {node: strategy for strategy in upgrade.strategies for node in strategy.nodes}
-    is_patient = not pools.provided(upgrade.strategies) and all(
+    is_one_by_one = not pools.provided(upgrade.strategies) and all(
         strategy.parallel == 1 for strategy in upgrade.strategies
     )
     # In a large pool, the other pods of these nodes would take most of the time, and have their own turn anyway.
     is_large = len(strategy_of) > SMALL_POOL
     unlucky: dict[Disruption, None] = {}
-    for backend in () if is_patient else cluster.backends:
+    for backend in () if is_one_by_one else cluster.backends:
         nodes = list(dict.fromkeys(pod.node for pod in backend.pods if pod.ready and pod.node in strategy_of))
         if len(nodes) > 1 and _is_unprotected(backend, {strategy_of[node].deadline for node in nodes}):
             parts = (
@@ -85,8 +87,8 @@ def _unlucky_orders(cluster: Cluster, upgrade: Upgrade) -> list[Disruption]:
                 for strategy in upgrade.strategies
                 if (own := tuple(node for node in nodes if strategy_of[node] is strategy))
             )
-            only = frozenset(pod.owner for pod in backend.pods if is_large)
-            unlucky[Perhaps(Upgrade(tuple(parts), upgrade.target, must_finish=False, only=only))] = None
+            drained_owners = frozenset(pod.owner for pod in backend.pods if is_large)  # if empty, all are drained
+            unlucky[Perhaps(Upgrade(tuple(parts), upgrade.target, must_finish=False, only=drained_owners))] = None
     return list(unlucky)
 
 

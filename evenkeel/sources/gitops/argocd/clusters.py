@@ -53,7 +53,7 @@ def destination_name(destination: Manifest, context: Context) -> str:
 
     Raises:
         MissingReferenceError: The Secret of the cluster may yet be rendered.
-        SourceError: The destination names no cluster.
+        SourceError: The destination still has a template parameter.
     """
     wanted = Cluster(text(destination, "name"), text(destination, "server"))
     address = _address(wanted.server)
@@ -62,9 +62,10 @@ def destination_name(destination: Manifest, context: Context) -> str:
     if wanted.is_local or not (wanted.name or address) or wanted.name == IN_CLUSTER.name:
         return ""
     for cluster in registered_clusters(context):
-        if _address(cluster.server) == address if address else cluster.name == wanted.name:
+        is_wanted = (_address(cluster.server) == address) if address else (cluster.name == wanted.name)
+        if is_wanted:
             return "" if cluster.is_local else cluster.name or address
-    if not context.final:
+    if not context.final:  # a later attempt may have rendered the Secret
         raise MissingReferenceError("the Secret of its cluster is not in the input")
     return wanted.name or address
 

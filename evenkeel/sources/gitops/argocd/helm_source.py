@@ -126,7 +126,12 @@ def _file_assignment(source: Source, parameter: Manifest) -> str:
 
 
 def _editable(source: Source, options: Manifest, files: list[Path]) -> HelmValues | None:
-    """Return the inline values, or else the last values file, or else the place where values could be added."""
+    """Return the place in the repository where a fix can set the chart's values, or None if there is none.
+
+    The first choice is the Application's existing inline values. The second is the last values file in the repository,
+    which may be the chart's own values.yaml. The third is new inline values. Inline values can't be edited if the
+    Application itself is rendered from a chart.
+    """
     application = source.application
     field_path = source.field_path
     if any(
@@ -135,10 +140,10 @@ def _editable(source: Source, options: Manifest, files: list[Path]) -> HelmValue
         field_path = ("spec", "template", *field_path)
     key = "values" if options.get("values") and "valuesObject" not in options else "valuesObject"
     inline = HelmValues(application.location, source.directory, (*field_path, "helm", key))
-    is_templated = any(isinstance(layer, HelmValues) for layer in application.layers)
-    if key in options and not is_templated:
+    is_from_chart = any(isinstance(layer, HelmValues) for layer in application.layers)
+    if key in options and not is_from_chart:
         return inline
     for file in reversed([source.directory / "values.yaml", *files]):
         if source.repository.contains(file) and os.path.isfile(file):
             return HelmValues(Location(file), source.directory)
-    return None if is_templated else inline
+    return None if is_from_chart else inline

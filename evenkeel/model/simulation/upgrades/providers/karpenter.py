@@ -104,6 +104,12 @@ class Drift(Replacement):
     is_optional: bool = False  # as a consolidation is: a deadline ends its drains, but does not make it begin them
 
     def run(self, simulation: Simulation) -> Process:
+        """Replace the pool's nodes, at most `parallel` at a time, and give up on those that can never be chosen.
+
+        Each round takes the first waiting node that is neither protected nor spared because evicted pods are expected
+        on it. If there is none, or it has to wait for earlier nodes, Karpenter looks again after the next change. In
+        the worst case it does so at once, and otherwise after its polling period.
+        """
         waiting = self.in_any_order(simulation)
         if self.is_optional:  # it may choose all of these in one step, before any budget is used up
             waiting = [node for node in waiting if not any(_refusals(simulation, node))]
@@ -154,7 +160,12 @@ class Drift(Replacement):
         return f"of the node's annotation {DO_NOT_DISRUPT}" if is_annotated else "a pod can't be evicted"
 
     def _take(self, simulation: Simulation, node: NodeInfo, rotation: _Rotation) -> bool:
-        """Begin to replace the node or give up on it, and return True. Return False if earlier ones must go first."""
+        """Begin to replace the node or give up on it, and return True. Return False if earlier ones must go first.
+
+        Karpenter packs the pods of this node, and of the nodes chosen just before it, onto the other nodes. The pods
+        that fit nowhere are `homeless` and need a replacement node. If none can be launched for them, Karpenter gives
+        up on the node, but only once no earlier node is still being replaced.
+        """
         earlier = rotation.chosen[-PACKED_NODES:]
         nodes = [*earlier, node] if simulation.assume_worst() else [node, *earlier]  # equal pods keep this order
         moving = (pod for pod in simulation.evictable_pods(nodes) if _is_expected_to_move(simulation, pod))
@@ -169,6 +180,7 @@ class Drift(Replacement):
             return True
         simulation.start(self._replace(simulation, node, homeless, rotation), operation=True)
         if not simulation.assume_worst():
+            # For a while, Karpenter does not choose the nodes on which it expects the evicted pods.
             spared_s = NOMINATION_S + (rotation.start_s if homeless else 0)
             rotation.spared_until |= dict.fromkeys(packing.destinations, simulation.now + spared_s)
             simulation.after(spared_s, simulation.notify)
@@ -281,14 +293,14 @@ def strategy(pool: Pool, cluster: Cluster, distribution: Distribution) -> Strate
     spec = resource.spec
     stated = unstructured.mappings(spec, "disruption.budgets")
     if not stated:
-        pool.setting(None, DEFAULT_BUDGET, "disruption budget")
+        pool.setting(None, DEFAULT_BUDGET, "disruption budget")  # records that the default is assumed
     budgets = permanent_budgets(spec)
     grace_period = unstructured.text(spec, "template.spec.terminationGracePeriod")
     if not grace_period and (not spec or distribution.termination_grace_period != "none"):
         grace_period = pool.setting(None, distribution.termination_grace_period, "terminationGracePeriod")
     # A change of the NodePool's period does not reach the nodes that exist.
-    claimed = {duration_s(cluster.node_grace_periods.get(node.name, grace_period)) for node in pool.nodes}
-    grace_s = min((period_s for period_s in claimed if period_s is not None), default=None)
+    node_periods_s = {duration_s(cluster.node_grace_periods.get(node.name, grace_period)) for node in pool.nodes}
+    grace_s = min((period_s for period_s in node_periods_s if period_s is not None), default=None)
     expire_after = unstructured.text(spec, "template.spec.expireAfter") or unstructured.text(
         spec, "disruption.expireAfter"
     )
@@ -297,6 +309,7 @@ def strategy(pool: Pool, cluster: Cluster, distribution: Distribution) -> Strate
         and unstructured.text(spec, "disruption.consolidationPolicy") != "WhenEmpty"
     )
     has_schedule = any("schedule" in budget for budget in stated)
+    schedule_assumption = f"NodePool {pool.name} is disrupted when none of its scheduled budgets is active"
     return Drift(
         pool=pool.name,
         name=distribution.name,
@@ -307,18 +320,20 @@ def strategy(pool: Pool, cluster: Cluster, distribution: Distribution) -> Strate
         else Deadline(distribution.name, grace_s, AtDeadline.DELETE, includes_grace=True),
         successors={node: node_templates.successor(node, spec) for node in pool.nodes},
         is_ready=unstructured.condition(resource.status, "Ready").get("status") != "False",
-        caveats=tuple(_caveats(pool, spec, grace_periods=len(claimed))),
+        caveats=tuple(_caveats(pool, spec, grace_periods=len(node_periods_s))),
         expires=distribution.always_expires or expire_after != "Never",
         consolidated_at_once=_allowed(pool, budgets, "Underutilized") if consolidates else 0,
         node_start_s=pool.settings.node_start_s,
-        assumed=(
-            *pool.assumed(distribution.source),
-            *(f"NodePool {pool.name} is disrupted when none of its scheduled budgets is active",) * has_schedule,
-        ),
+        assumed=(*pool.assumed(distribution.source), *([schedule_assumption] if has_schedule else [])),
     )
 
 
 def _caveats(pool: Pool, spec: Mapping[str, Any], grace_periods: int) -> Iterator[Caveat]:
+    """Yield a caveat for each thing about the NodePool that the simulation does not model.
+
+    `grace_periods` is the number of different terminationGracePeriods among its nodes. A caveat that lists owners also
+    makes the results of their services uncertain.
+    """
     name = f"NodePool {pool.name}"
     everyone = frozenset(pod.owner for node in pool.nodes for pod in pods_on(node))
     if grace_periods > 1:
