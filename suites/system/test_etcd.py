@@ -190,6 +190,7 @@ def test_members_are_spread_over_nodes_and_zones(etcd: Etcd, nodes: Nodes, expec
     one member. Members on machines that are not nodes of the cluster are unknown.
     """
     node_by_member: dict[str, str] = {}
+    voter_zones: list[str] = []  # a learner does not count towards the quorum
     by_address = {address: node for node in nodes.all() for address in node.addresses}
     for member in etcd.members:
         hosts = set(map(host_of, member.peers))
@@ -207,19 +208,18 @@ def test_members_are_spread_over_nodes_and_zones(etcd: Etcd, nodes: Nodes, expec
             value=node.name,
         )
         node_by_member[member.name] = node.name
-    zone_by_node = {node.name: node.zone for node in nodes.all()}
+        if not member.learner:
+            voter_zones.append(node.zone)
     cluster_zones = nodes.zones()
-    zones = [zone_by_node[name] for name in node_by_member.values() if zone_by_node[name]]
-    if len(node_by_member) >= 3 and zones and len(cluster_zones) >= 2:
+    zones = [zone for zone in voter_zones if zone]
+    if len(voter_zones) >= 3 and zones and len(cluster_zones) >= 2:
         largest_zone = max(set(zones), key=zones.count)
         largest_count = zones.count(largest_zone)
         is_concentrated = (
-            largest_count == len(node_by_member)
-            if len(cluster_zones) == 2
-            else largest_count > len(node_by_member) // 2
+            largest_count == len(voter_zones) if len(cluster_zones) == 2 else largest_count > len(voter_zones) // 2
         )
         message = (
-            f"zone {largest_zone} holds {largest_count} of {len(node_by_member)} members: "
+            f"zone {largest_zone} holds {largest_count} of {len(voter_zones)} members: "
             "losing that zone loses the quorum"
         )
         expect("etcd", not is_concentrated, message, path="members", value=sorted(zones))

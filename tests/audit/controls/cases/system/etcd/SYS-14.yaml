@@ -60,6 +60,21 @@ cases:
         addresses: [{type: InternalIP, address: 10.0.0.9}]
     finds: etcd zone a 2 of 3
 
+  fails-majority-of-voters-beside-a-learner:
+    change:
+      Node master-1 metadata.labels[topology.kubernetes.io/zone]: a
+      Node master-2 metadata.labels[topology.kubernetes.io/zone]: a
+      Node master-3 metadata.labels[topology.kubernetes.io/zone]: b
+      Evidence etcd data.members[3]: {ID: 4, name: master-4, isLearner: true, peerURLs: [https://10.0.0.4:2380]}
+    add:
+    - apiVersion: v1
+      kind: Node
+      metadata: {name: master-4, labels: {kubernetes.io/hostname: master-4, topology.kubernetes.io/zone: c}}
+      status:
+        conditions: [{type: Ready, status: "True"}]
+        addresses: [{type: InternalIP, address: 10.0.0.4}]
+    finds: etcd zone a 2 of 3
+
   fails-same-node:
     change:
       Evidence etcd data.members[3]: {ID: 4, name: extra, peerURLs: [https://10.0.0.1:2380]}
