@@ -246,9 +246,6 @@ class Cause(Struct, kw_only=True, frozen=True):
     code: Annotated[CauseCode, Meta(description="the kind of the cause; unlike `what`, it is stable")] = CauseCode.NONE
     remedy: Annotated[str, Meta(description="what to change", examples=["set spec.replicas to 2"])] = ""
     controls: Annotated[list[str], Meta(description="ids of the controls that detect it", examples=[["APP-01"]])] = []
-    shares_workload: Annotated[
-        bool, Meta(description="true: other rows have other pods of its workload, so only its own Service measures it")
-    ] = False
     owner: Annotated[str, Meta(description="the owner, from the labels or annotations of the workload")] = ""
     patch: Annotated[Patch | None, Meta(description="null: no change to a single object fixes it")] = None
 
