@@ -10,7 +10,10 @@ from typing import Any, cast
 import msgspec
 import pytest
 
+from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import services
 from evenkeel.chaos.faults import pod_deletion, pod_dns
 from evenkeel.chaos.faults.network.coredns_kill import SELECTOR, CorednsKill
 from evenkeel.chaos.faults.nodes import kubelet_stop
@@ -68,6 +71,18 @@ def test_kubelet_evidence_says_whether_the_node_lease_is_renewed(
 
     assert KubeletStop().evidence(context(lease=lease), KUBELET) == {"Lease kube-node-lease/worker-1": expected}
     assert slept == [2.0]  # two renewals fit in
+
+
+@pytest.mark.parametrize(("on", "expected"), [(None, True), (NamedNode("worker-1"), False)])
+def test_stopping_the_kubelet_of_the_applications_node_needs_a_request_that_measures_it(
+    on: NamedNode | None, expected: bool
+) -> None:
+    run = SimpleNamespace(
+        fault=KubeletStop(),
+        experiment=SimpleNamespace(target="kubelet"),
+        context=SimpleNamespace(on=on, app_namespace="shop"),
+    )
+    assert services.hits_application(cast(ExperimentRun, run), KUBELET) is expected
 
 
 def test_runtime_evidence_says_whether_the_kubelet_can_list_running_pods() -> None:

@@ -13,6 +13,7 @@ from evenkeel.chaos.clients.prober.sample import SamplesError, conclusive
 from evenkeel.chaos.clients.probes import routes, served
 from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.clients.traffic import locustfile
+from evenkeel.chaos.context.aim import NamedNode, NamedZone
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
@@ -24,8 +25,14 @@ from evenkeel.kube.clusters.cluster import ClusterError
 
 
 def hits_application(run: ExperimentRun, victim: Victim) -> bool:
-    """Return whether a fault on `victim` disrupts the application under test."""
-    return bool(victim.replicas) or victim.namespace == run.context.app_namespace
+    """Return whether a fault on `victim` disrupts the application under test.
+
+    A fault can do so without killing a pod, as when it stops the kubelet of the application's node. Only a node or zone
+    that the test has named may have nothing to do with the application.
+    """
+    is_place_named = isinstance(run.context.on, NamedNode | NamedZone)
+    is_aimed_at_application = run.experiment.target in run.fault.application_targets and not is_place_named
+    return is_aimed_at_application or bool(victim.replicas) or victim.namespace == run.context.app_namespace
 
 
 def require_requests(run: ExperimentRun, measurement: Measurement, planned: Sequence[Target]) -> None:
