@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.result.dependency_outcomes import Impairment
 from evenkeel.base.result.model import Bucket, Window
 from evenkeel.chaos.checks import dependencies
 from evenkeel.chaos.clients.prober.sample import ProbeRecording
@@ -18,6 +19,7 @@ from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps import consent, injection, preparation
+from evenkeel.chaos.faults.network import edge_resolution
 from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Result, Target, Verdict
@@ -78,6 +80,18 @@ def test_every_pod_of_the_caller_is_hit_so_the_outage_must_be_accepted(settings:
     [refusal] = injection.refusals(run, run.victim, radius)
     assert "reference/web (4 Ready pods)" in str(refusal)
     assert "--accept-outage" in str(refusal)
+
+
+def test_a_pod_that_is_terminating_after_a_rollout_is_waited_for_and_not_hit(
+    api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    run = selected(settings, EDGE)
+    run.context.cluster.dry_run = False
+    stopping = api.list_objects(PODS)[0]
+    stopping["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z"
+    monkeypatch.setattr("evenkeel.base.progress.report", lambda _: stopping["status"].update(phase="Succeeded"))
+    edge = edge_resolution.resolve(run.context, run.context.edges[0], Impairment.BLOCK)
+    assert len(edge.pods) == 3
 
 
 def test_a_caller_on_the_host_network_is_refused(api: FakeApi, settings: Settings) -> None:

@@ -5,7 +5,9 @@ from __future__ import annotations
 import ipaddress
 from contextlib import suppress
 
+from evenkeel.base import progress
 from evenkeel.base.result.dependency_outcomes import Impairment
+from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.edges import Address, CallerPod, NamedEdge, ResolvedEdge, ServiceName
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -18,6 +20,8 @@ from evenkeel.kube.rest import resource_path
 from evenkeel.model.dependencies.workload_digest import workload_digest
 
 PROTOCOLS = ("tcp", "udp")
+SHUTDOWN_TIMEOUT_S = 60.0
+POLL_S = 0.5
 
 
 def resolve(context: ExperimentContext, edge: NamedEdge, impairment: Impairment) -> ResolvedEdge:
@@ -27,6 +31,8 @@ def resolve(context: ExperimentContext, edge: NamedEdge, impairment: Impairment)
         NoVictimError: The caller has no pod with a network of its own, or the dependency has no address.
         ClusterError: The API server or a node did not respond.
     """
+    if not context.cluster.dry_run:
+        _await_shutdowns(context, edge.caller)
     pods = caller_pods(context, edge.caller)
     if isinstance(edge.dependency, ServiceName):
         destinations = service_destinations(context, edge.dependency)
@@ -40,6 +46,20 @@ def resolve(context: ExperimentContext, edge: NamedEdge, impairment: Impairment)
     return ResolvedEdge(
         edge.caller, edge.dependency, impairment, pods, tuple(sorted(destinations)), digest, edge.observed_with
     )
+
+
+def _await_shutdowns(context: ExperimentContext, caller: application.Application) -> None:
+    """Wait up to `SHUTDOWN_TIMEOUT_S` until none of the caller's pods is terminating, as they are after a rollout.
+
+    Such a pod needs a filter, because it may still use the dependency. But the injection fails if the pod exits just
+    before it, and the caller's recovery is unknown if the pod exits during the fault.
+    """
+    selector = application.workload(context.rest, caller).spec.selector
+    for attempt in attempts(SHUTDOWN_TIMEOUT_S, POLL_S):
+        if not any(pod.metadata.deletion_timestamp for pod in context.pods(caller.namespace, selector)):
+            return
+        if attempt == 1:
+            progress.report(f"waiting for terminating pods of {caller}, for up to {SHUTDOWN_TIMEOUT_S:.0f} s")
 
 
 def caller_pods(context: ExperimentContext, caller: application.Application) -> tuple[CallerPod, ...]:
