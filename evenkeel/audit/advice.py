@@ -26,7 +26,10 @@ They count where the impact is unknown. The others would be advice whatever it i
 
 
 class FindingClassifier:
-    """Assigns severities to findings from the failure matrix. Without a matrix, each has its control's severity."""
+    """Assigns severities to findings from the failure matrix. Without a matrix, each has its control's severity.
+
+    A finding is a "cause" if the matrix names its control and object as the first cause of an outage over a limit.
+    """
 
     def __init__(
         self, matrix: Matrix | None = None, *, confined: bool = False, best_effort: Collection[str] = ()
@@ -57,7 +60,10 @@ class FindingClassifier:
         self.reported_by: dict[tuple[str, str, str], str] = {}  # the first control, by object, field and value
 
     def severity(self, control: Control, finding: Finding) -> str:
-        """Return "high", "medium" or "low", or `ADVICE` if the finding causes no outage or was already reported."""
+        """Return "high", "medium" or "low", or `ADVICE` if the finding causes no outage or was already reported.
+
+        The finding is remembered, so that a later report of the same problem does not count again.
+        """
         subject = (
             ANY_OBJECT if control.layer == LAYERS["SYS"] else finding.object
         )  # system findings affect all services
@@ -65,14 +71,19 @@ class FindingClassifier:
         if not finding.broken and self._is_only_hardening(control, finding, is_cause=bool(cause_severity)):
             return ADVICE
         if (finding.same_as, finding.object) in self.severity_by_cause:
-            return ADVICE
+            return ADVICE  # the control `same_as` reports this problem as the cause of an outage
         if finding.path and self.has_matrix and self.reported_by.setdefault(finding.evidence, control.id) != control.id:
-            return ADVICE
+            return ADVICE  # an earlier control has reported the same object, field and value
         self.explained.add((control.id, finding.object))
         return cause_severity or control.severity
 
     def _is_only_hardening(self, control: Control, finding: Finding, *, is_cause: bool) -> bool:
-        """Return whether nothing that must be survived depends on the finding, and its control does not insist."""
+        """Return whether the finding is only a recommendation, and so does not count as a failure.
+
+        A `minor` finding is one, unless it is a cause and its control has no finding that counts for the object yet.
+        Any other cause counts. The remaining findings are recommendations if they are irrelevant, or if their control
+        is marked as `advice` and they can't be the cause of an outage that the matrix was unable to estimate.
+        """
         if finding.minor and self.has_matrix and (not is_cause or (control.id, finding.object) in self.explained):
             return True
         if is_cause:
@@ -81,7 +92,11 @@ class FindingClassifier:
         return self._is_irrelevant(control, finding) or (control.advice and self.has_matrix and not may_be_cause)
 
     def _is_irrelevant(self, control: Control, finding: Finding) -> bool:
-        """Return whether the finding is about a workload without pods or objective, or follows from a single node."""
+        """Return whether the finding is about a workload that need not stay available, or follows from a single node.
+
+        A workload need not stay available if it is scaled to zero or serves only best-effort services. That excuses it
+        only from the controls that are marked as `for_services` or `advice`.
+        """
         has_no_pods = isinstance(finding.subject, Workload) and finding.subject.scaled_to_zero
         if (has_no_pods or finding.object in self.without_objective) and (control.for_services or control.advice):
             return True
@@ -89,7 +104,11 @@ class FindingClassifier:
 
 
 def _impact_is_unknown(row: Row, confined: bool) -> bool:
-    """Return whether no pod of the service is Ready, or a scenario could not be estimated for its own pods."""
+    """Return whether no pod of the service is Ready, or a scenario could not be estimated for its own pods.
+
+    If only one namespace was read (`confined`), only the loss of a pod or a node is considered. An unknown cell is
+    ignored if its pods were simulated and the doubt lies elsewhere, or if a dependency causes it (`chain`).
+    """
     cells = [cell for cell in row.cells if not confined or cell.scenario in (Scenario.POD, Scenario.NODE)]
     simulated = (ReasonCode.UNKNOWN_REPLICATION, ReasonCode.NOT_IN_MANIFESTS, ReasonCode.MAY_BE_UNREACHABLE)
     cells = [cell for cell in cells if cell.reason_code not in simulated]

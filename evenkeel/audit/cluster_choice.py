@@ -54,7 +54,11 @@ def check_options(config: pytest.Config) -> None:
 
 
 def _counterpart(config: pytest.Config, foreign: str) -> str | None:
-    """Return Evenkeel's option for what another's flag or ini option seems to select, if that matters in this run."""
+    """Return the name of Evenkeel's option that seems to mean the same as a `foreign` flag or ini option, or None.
+
+    Names that clearly select a cluster or a namespace always match. A run that may disrupt the cluster is stricter: it
+    also matches names that might select a context, and Evenkeel's own names for options that affect a fault.
+    """
     spelling = foreign.lstrip("-").replace("-", "_").lower()
     target = next((name for name, pattern in _TARGET_NAMES.items() if re.search(pattern, spelling)), None)
     if target or not config.getoption("evenkeel_allow_disruption"):
@@ -87,7 +91,11 @@ def _check_option(config: pytest.Config, name: str, foreign: str, value: object,
 
 
 def _is_explicit(config: pytest.Config, name: str) -> bool:
-    """Return whether an option under its full name decides what the option `name` selects."""
+    """Return whether the user has settled the option `name` with a flag that starts with `--evenkeel-`.
+
+    That can be the flag of a related option. A context settles the cluster, and a cluster provider that brings its own
+    kubeconfig settles the kubeconfig and the context.
+    """
     # An empty value, as from an unset variable, names no cluster.
     names_nothing = name in ("kubeconfig", "context") and not config.getoption(f"evenkeel_{name}")
     if is_given(config, full_flag(name)) and not names_nothing:
@@ -103,6 +111,7 @@ def _has_own_kubeconfig(config: pytest.Config) -> bool:
 
 
 def _agrees(config: pytest.Config, name: str, value: object) -> bool:
+    """Return whether `value` equals that of Evenkeel's option `name`. Kubeconfigs are compared as absolute paths."""
     ours = config.getoption(f"evenkeel_{name}")
     if name != "kubeconfig" or _has_own_kubeconfig(config):
         return bool(value == ours)
@@ -140,7 +149,8 @@ class ClusterChoice:
 
     def check_unchanged(self, connected: Cluster) -> None:
         """Raise `pytest.UsageError` if $KUBECONFIG, a kubeconfig or its current context now means another cluster."""
-        # The absolute path is used where possible, because tests may change the working directory.
+        # Look the cluster up again in each possible way; all must give the original one. Unless $KUBECONFIG has
+        # changed, use the absolute path from the start of the run, because tests may change the working directory.
         same_file = self._named_file or kubeconfig.default_file() == self._default_file
         identities = {
             connected.identity,

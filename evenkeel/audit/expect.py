@@ -103,7 +103,10 @@ class Expect:
         self._last_subject: Subject | str | None = None  # most controls expect several things of one object in a row
 
     def forget(self, is_other: Callable[[str], bool]) -> None:
-        """Neither count nor doubt the subjects for whose reference `is_other` holds. The findings are kept."""
+        """Remove the subjects whose reference matches `is_other` from the checked and the uncertain objects.
+
+        Their findings are kept.
+        """
         checked = {kind: set(filterfalse(is_other, names)) for kind, names in self._checked.items()}
         self._checked = defaultdict(set, {kind: names for kind, names in checked.items() if names})
         others = {reason for reason, subject in self.unknown_subjects.items() if is_other(subject)}
@@ -188,7 +191,10 @@ class Expect:
         self.findings[-1].waiver = waiver
 
     def is_accepted(self, subject: Subject | str) -> bool:
-        """Return whether the subject has findings, and waivers or the baseline accept all of them."""
+        """Return whether the subject has findings, and waivers or the baseline accept all of them.
+
+        The waiver that accepts a finding is stored in that finding.
+        """
         findings = [finding for finding in self.findings if finding.object == _reference(subject)]
         for finding in findings:
             finding.waiver = finding.waiver or self._accept(finding)

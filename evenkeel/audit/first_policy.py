@@ -66,7 +66,11 @@ def active(proposals: Sequence[Proposal]) -> list[Proposal]:
 def draft_policy(
     snapshots: Sequence[Snapshot], profile: Profile, report_only: Sequence[ReportOnlyProposal], chosen_profile: str
 ) -> Draft:
-    """Return a draft of the policy, with proposals from the `snapshots` of the environments that can fail the audit."""
+    """Return a draft of the policy, with proposals from the `snapshots` of the environments that can fail the audit.
+
+    A workload that fits both lenient tiers is proposed only as best effort. The owner label is the most common
+    workload label with a name such as `owner` or `team`.
+    """
     workloads = [_workloads(snapshot) for snapshot in snapshots]
     best_effort = _agreed([propose_best_effort(state, profile) for state in snapshots], workloads)
     single_pods = _agreed([propose_single_pods(state, profile) for state in snapshots], workloads)
@@ -94,8 +98,8 @@ def draft_policy(
 def _agreed(by_environment: Sequence[Sequence[Proposal]], workloads: Sequence[Sequence[Workload]]) -> list[Proposal]:
     """Merge the proposals of all environments into one for each workload, sorted by workload.
 
-    A tier applies to all environments. So if any environment has the workload without an active proposal for it, the
-    workload may be important there, and the merged proposal is marked as `exposed`.
+    A tier applies to all environments. So if any environment has the workload without an undisputed proposal for it,
+    the workload may be important there. The merged proposal is then marked as `exposed`, and is written as a comment.
     """
     important: set[str] = set()
     for proposals, own in zip(by_environment, workloads, strict=True):
@@ -135,7 +139,10 @@ def render(draft: Draft) -> str:
 def environment_lines(
     environments: Mapping[str, DeclaredEnvironment], report_only: Sequence[ReportOnlyProposal] = ()
 ) -> Iterator[str]:
-    """Yield the section of a policy that declares these normalized environments."""
+    """Yield the lines of the policy that declare these environments, with the `report_only` ones last.
+
+    Each environment must be normalized, so that all its sources are in `sources`. A single source is written inline.
+    """
     if environments:
         yield "# Proposed from the layout. Only this is audited, so make it match what you deploy."
         yield "# Reports list the environments in this order. The baseline refers to them by name."

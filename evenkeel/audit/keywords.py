@@ -41,7 +41,10 @@ def _built_in_keywords() -> frozenset[str]:
 
 
 def _cached_words_of_code(folder: Path) -> frozenset[str]:
-    """Keep the words beside the bytecode, where only those can change them who can change the code."""
+    """Return the words in the string literals of `folder`, from a cache file if the code has not changed.
+
+    The cache is in `__pycache__`, so that only someone who can change the code can change which words are not redacted.
+    """
     digest = hashlib.sha256(b"".join(file.read_bytes() for file in sorted(folder.rglob("*.py")))).hexdigest()
     cache_file = folder / "__pycache__" / "keywords.cache"
     with suppress(OSError, ValueError, KeyError):  # also while another process is writing it

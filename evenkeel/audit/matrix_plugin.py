@@ -93,8 +93,11 @@ def _matrix_audit(config: pytest.Config, snapshot: Snapshot) -> MatrixAudit:
 
 
 def _estimate_once(config: pytest.Config) -> None:
-    """Estimate the matrix unless that was done already. An error becomes the matrix's `reason` and never ends the
-    run.
+    """Estimate the failure matrix and store it in `config.stash`, unless that was done already.
+
+    This also sets up the session's classifier of findings, narrows the matrix to `--owner` and `--namespace` (the
+    `part`), and records how much of the manifests could be evaluated. An error in the estimate becomes the matrix's
+    `reason` and never ends the run.
     """
     audit = get_session(config)
     if audit.input.loaded_snapshot is None or ESTIMATES in config.stash:

@@ -172,7 +172,10 @@ class Input:
         return [problem for problem in self.problems() if _from_baseline(problem.file, baseline_path) not in accepted]
 
     def policy_scope(self) -> PolicyScope:
-        """Return the snapshots that the policy's selectors are matched against. It may raise what `snapshot` raises."""
+        """Return the snapshots that the policy's selectors are matched against. It may raise what `snapshot` raises.
+
+        The scope is marked as partial if the policy may also describe objects that this run has not read.
+        """
         environment = self.environment
         snapshots = environment.siblings if environment is not None and environment.siblings else {"": self.snapshot()}
         is_incomplete = any(snapshot.gaps or snapshot.problems for snapshot in snapshots.values())
@@ -374,7 +377,7 @@ def _with_observations(snapshot: Snapshot, profile: Profile, client: Client) -> 
 
 
 def _with_image_answers(snapshot: Snapshot, profile: Profile) -> Snapshot:
-    """Add what the registries say about the images of the workloads in the policy's scope."""
+    """Return a copy of the snapshot with whether the registries still have the images of the workloads in scope."""
     from evenkeel.kube.registry.client import check_images
     from evenkeel.kube.snapshot.views.workloads import Workloads
 

@@ -59,7 +59,7 @@ class Narrowing:
         self._owners = {"" if name == NO_OWNER else name for name in part.owners}
         self._ownership = Ownership(snapshot, owner_label)
         self._objects = {obj.reference: obj for obj in _objects(snapshot)}
-        self._with_own_objects = {  # namespaces
+        self._with_own_objects = {  # the namespaces in which a selected owner has an object
             obj.namespace for obj in self._objects.values() if self._ownership.of(obj) in self._owners
         }
         self._rows_by_object: dict[str, list[Row]] = defaultdict(list)
@@ -71,7 +71,7 @@ class Narrowing:
 
     def has_row(self, row: Row) -> bool:
         """Return whether a row belongs to the part, through its Service or one of its workloads."""
-        if row.gap:
+        if row.gap:  # the row stands for unread input, which may belong to anyone
             return True
         references = row.workloads if row.shared else [*row.workloads, f"Service {row.name}"]
         if self.part.namespace and not any(map(self._is_in_namespace, references)):
@@ -123,7 +123,7 @@ class Narrowing:
         return self._ownership.of(self._objects[reference]) if reference in self._objects else ""
 
     def _is_in_namespace(self, reference: str) -> bool:
-        """A manifest without a namespace may be applied to any."""
+        """Return whether the object is in the part's namespace. A manifest without a namespace may be in any."""
         is_unplaced = reference in self._objects and self._objects[reference].unplaced
         return is_unplaced or _namespace(reference) == self.part.namespace
 

@@ -290,7 +290,8 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     error = call.excinfo.value if call.excinfo is not None else None
     recorded = any(name == CONTROL_PROPERTY for name, _ in item.user_properties)
     if control is not None and error is not None and call.when == "setup" and not recorded:
-        setup_error = RuntimeError(str(error)) if isinstance(error, AssertionError) else error  # not a finding
+        # An AssertionError would count as a finding of the control, so one from a fixture is converted.
+        setup_error = RuntimeError(str(error)) if isinstance(error, AssertionError) else error
         _record(item, verdict.compute_outcome(control, None, setup_error))
 
 

@@ -87,13 +87,12 @@ def propose_single_pods(snapshot: Snapshot, profile: Profile) -> list[Proposal]:
             for workload in workloads
             if workload.effective_replicas == 1
         }
-        others = {
-            workload.key for workload in workloads if not reasons.get(workload)
-        }  # a selector matches every kind of that name
+        # A tier selects by namespace and name, whatever the kind. So every workload with that name needs a reason.
+        without_reason = {workload.key for workload in workloads if not reasons.get(workload)}
         proposals = {
             Proposal("/".join(workload.key), reason, _is_exposed(workload, graph))
             for workload, reason in reasons.items()
-            if workload.key not in others
+            if workload.key not in without_reason
         }
     except Unreadable:
         return []
@@ -171,18 +170,22 @@ def _without_stage(workload: Workload) -> tuple[str, ...]:
 
 
 def _copy_reason(workload: Workload, original: Workload | None) -> str:
-    """A word is not enough, as `link-preview` beside `link` shows: a copy also runs the program of its original."""
+    """Return why the workload seems to be a staging copy of `original`, or an empty string.
+
+    Both must run the same image, because a word such as "preview" in a name proves little, as in `link-preview`.
+    """
     if original is None or not any(map(_STAGE.search, workload.key)) or _main_image(workload) != _main_image(original):
         return ""
     return f"it looks like a staging copy of {'/'.join(original.key)}"
 
 
 def _role_reason(workload: Workload) -> str:
+    """Return why a workload with one pod seems to be a console, an exporter or a background controller, or ""."""
     if workload.effective_replicas != 1:
         return ""  # its owner wants it to be redundant
     image = _main_image(workload)
-    subject = _CONSOLE_SUFFIX.sub("", image)
-    if image in _CONSOLES or workload.kind.lower() in _CONSOLES or (subject != image and names_data_store(subject)):
+    stem = _CONSOLE_SUFFIX.sub("", image)  # such as "redis" for "redis-commander"
+    if image in _CONSOLES or workload.kind.lower() in _CONSOLES or (stem != image and names_data_store(stem)):
         return "its image is a console"
     if _EXPORTER.search(image):
         return "its image is an exporter of metrics"
@@ -193,6 +196,7 @@ def _role_reason(workload: Workload) -> str:
 
 
 def _is_background_controller(workload: Workload) -> bool:
+    """Return whether the workload seems to be a controller that serves no requests and does not help replace pods."""
     permissions = controllers.permissions(workload)
     writes = (rule for rule in permissions.rules if not _READ_VERBS.issuperset(rule.verbs or ()))
     if not permissions.is_controller or any(_RECOVERY_RESOURCES.intersection(rule.resources or ()) for rule in writes):
@@ -201,12 +205,13 @@ def _is_background_controller(workload: Workload) -> bool:
     looks_like_one = controllers.has_controller_name(workload) or (
         controllers.uses_leader_election(workload) and not workload.services
     )
-    # It may be an ingress controller, or register its webhooks only once it runs.
+    # A Service for more than metrics suggests an ingress controller, or a webhook that is registered at run time.
     takes_requests = not all(map(serves_only_metrics, workload.services))
     return looks_like_one and not takes_requests and not controllers.serves_webhooks(workload)
 
 
 def _is_exposed(workload: Workload, graph: DependencyGraph) -> bool:
+    """Return whether clients outside the cluster reach the workload, or another service may need it to run or start."""
     references = {workload.reference, *(service.reference for service in workload.services)}
     if uses_host_port(workload) or not references.isdisjoint(graph.entry_points):
         return True

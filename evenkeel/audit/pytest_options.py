@@ -57,7 +57,11 @@ def add_options(parser: pytest.Parser) -> None:
 
 
 def _accept_short_flags(parser: pytest.Parser) -> None:
-    """Wrap the final parse. A plugin that a conftest file loads gets no hook between the last conftest file and it."""
+    """Wrap `parser.parse` so that it reads `--NAME` as `--evenkeel-NAME`, unless somebody else has defined `--NAME`.
+
+    No pytest hook runs between loading the last conftest file and parsing, for a plugin that such a file loads. The
+    wrapper also records all flags as typed (`evenkeel_given`), and the short ones that it took (`evenkeel_borrowed`).
+    """
     parse = parser.parse
 
     def parse_with_short_flags(args: Sequence[str | os.PathLike[str]], namespace: Namespace | None = None) -> Namespace:

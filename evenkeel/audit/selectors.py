@@ -1,4 +1,8 @@
-"""Finds the selectors in a policy that match nothing, usually because of a typo or a removed object."""
+"""Finds the selectors in a policy that match nothing, usually because of a typo or a removed object.
+
+An unmatched selector `is_lenient` if its loss makes no limit milder, so a change under review does not fail for it. It
+`is_conclusive` if it fails the audit even when the input is only a part of what the policy describes.
+"""
 
 from __future__ import annotations
 
@@ -33,10 +37,7 @@ class PolicyScope:
 
 
 class UnmatchedSelector(NamedTuple):
-    """A selector at a line of the policy. One that `is_lenient` would only have lifted a limit.
-
-    One that `is_conclusive` is wrong whatever else the policy describes, or may leave a part of this input unchecked.
-    """
+    """A selector that matches nothing, with its line in the policy."""
 
     reference: str
     pattern: str
@@ -73,6 +74,10 @@ def _without_match(
 
 
 def _of_tiers(profile: Profile, names: Collection[str]) -> Iterator[UnmatchedSelector]:
+    """Yield each custom tier that sets no objective, and each pattern that brings none of `names` into its tier.
+
+    Such a pattern matches nothing, or only names for which another tier takes precedence.
+    """
     for tier_name, tier in profile.tiers.items():
         if tier.match and tier == Tier(match=tier.match) and tier_name not in tiers.BUILT_IN_NAMES:
             hint = did_you_mean(tier_name, tiers.BUILT_IN_NAMES)
@@ -80,10 +85,12 @@ def _of_tiers(profile: Profile, names: Collection[str]) -> Iterator[UnmatchedSel
             yield _unmatched(profile, "tiers", tier_name, tier_name, message)._replace(is_conclusive=True)
             continue
         for index, pattern in enumerate(tier.match):
-            owners = {profile.tier_of([name], [name]) for name in names if tiers.selects(pattern, name)}
-            if tier_name not in owners:
-                problem = f"only what belongs to the tier {min(owners)}" if owners else "no Service or workload"
-                message = f"{pattern!r} matches {problem}{'' if owners else did_you_mean(pattern, names)}"
+            winning_tiers = {profile.tier_of([name], [name]) for name in names if tiers.selects(pattern, name)}
+            if tier_name not in winning_tiers:
+                problem = (
+                    f"only what belongs to the tier {min(winning_tiers)}" if winning_tiers else "no Service or workload"
+                )
+                message = f"{pattern!r} matches {problem}{'' if winning_tiers else did_you_mean(pattern, names)}"
                 selector = _unmatched(profile, f"tiers.{tier_name}.match", index, pattern, message)
                 yield selector._replace(is_lenient=not profile.tier(tier_name).has_objective)
 
@@ -101,14 +108,21 @@ def _of_services(profile: Profile, names: Collection[str]) -> Iterator[Unmatched
 
 
 def _of_scope(profile: Profile, scope: PolicyScope) -> Iterator[UnmatchedSelector]:
+    """Yield the patterns of `scope.include` that match no namespace with a Service or a workload.
+
+    They are conclusive if the input has a namespace that `scope` does not mention, because a typo may be leaving it
+    unchecked.
+    """
     include = profile.scope.include
     if include == Scope().include:
         return
-    names = {name.partition("/")[0] for snapshot in scope.environments.values() for name in _service_names(snapshot)}
+    namespaces = {
+        name.partition("/")[0] for snapshot in scope.environments.values() for name in _service_names(snapshot)
+    }
     declared = (*include, *(profile.scope.exclude or ()), *profile.scope.system)
-    leaves_one_out = not all(matches_any_glob(name, declared) for name in names)
-    for selector in _without_match(profile, "scope.include", include, names, "namespace with a workload"):
-        yield selector._replace(is_conclusive=leaves_one_out)
+    has_unmentioned_namespace = not all(matches_any_glob(name, declared) for name in namespaces)
+    for selector in _without_match(profile, "scope.include", include, namespaces, "namespace with a workload"):
+        yield selector._replace(is_conclusive=has_unmentioned_namespace)
 
 
 def selects_an_object(waiver: Waiver, scope: PolicyScope) -> bool:

@@ -1,4 +1,8 @@
-"""The state of one pytest run: its options, the input that they select, and the outcomes of its controls."""
+"""The state of one pytest run: its options, the input that they select, and the outcomes of its controls.
+
+With `--owner`, or with `--namespace` for files, the whole input is modelled but only a selection is reported. That
+selection is called the part.
+"""
 
 from __future__ import annotations
 
@@ -87,7 +91,11 @@ class AuditSession:
             )
 
     def check_target(self) -> None:
-        """Raise `pytest.UsageError` if a conftest file, a fixture or a test has made the target ambiguous."""
+        """Raise `pytest.UsageError` if a conftest file, a fixture or a test has made a flag or the cluster ambiguous.
+
+        The cluster is checked only if disruption is allowed. The options, the kubeconfig and the project's own
+        Kubernetes client must then still agree with the cluster that the run began with.
+        """
         pytest_options.check_short_flags(self.config)
         if self.choice is not None and self.input.cluster is not None and self.option("allow_disruption"):
             cluster_choice.check_options(self.config)
@@ -109,7 +117,8 @@ class AuditSession:
             )
         self.choose_cluster()
         try:
-            # A cluster is read only within --namespace, for users who may read no more. Files are modelled whole.
+            # From a cluster, only --namespace is read, because the user may have no access to others. Files are read
+            # whole, and --namespace then only narrows what is reported.
             namespace = options.namespace if options.provider == NO_CLUSTER else ""
             self.input = open_input(replace(options, namespace="") if namespace else options)
             if owners or namespace:
@@ -164,7 +173,10 @@ class AuditSession:
         )
 
     def _check_monitoring(self) -> None:
-        """Check a Prometheus or Grafana that is given as an option. One of the profile or the provider may be down."""
+        """Raise `pytest.UsageError` if --prometheus-url or --grafana-url is unusable.
+
+        Servers that only the profile or the provider names are not checked, so the run can start while they are down.
+        """
         from evenkeel.kube.prometheus import config_check
 
         client = self.input.connection.client if self.input.connection is not None else None
@@ -213,6 +225,7 @@ class AuditSession:
     def record(self, outcome: ControlOutcome) -> None:
         """Store a control's outcome, and note whether its waivers could have matched."""
         self.outcomes.append(outcome)
-        # In a narrowed run, a waiver without a finding may be that of another team.
+        # Unmatched waivers of these controls are reported as unused later. A run that covers only a part can't tell
+        # that, because a waiver may be for another team's objects.
         if outcome.verdict in ("pass", "fail", "waived", "advice") and self.part is None:
             self.input.waivers.evaluated_controls.add(outcome.control.id)

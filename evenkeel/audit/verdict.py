@@ -58,7 +58,7 @@ class ControlOutcome:
         return next((severity for severity in SEVERITIES if severity in severities), self.control.severity)
 
     def as_dict(self, owner_of: Callable[[Any], str] = owner) -> dict[str, Any]:
-        """Return the entry of `controls[]` in run.json (schema evenkeel.run/v1). `owner_of` takes a subject."""
+        """Return the entry of `controls[]` in run.json (evenkeel.run/v1). `owner_of` names an object's owner."""
         return {
             **self.control.as_dict(),
             "severity": self.severity,
@@ -119,14 +119,15 @@ def compute_outcome(
     """
 
     def is_outside_part(reference: str) -> bool:
-        # The matrix has only the rows of the part, but their causes may be the objects of others.
+        # The matrix is already narrowed to the selected services. Its findings always count, even if the object that
+        # causes an outage belongs to another owner or namespace.
         if narrowing is None or control.id == MATRIX_CONTROL:
             return False
         return not narrowing.has_object(reference, is_platform=control.layer == LAYERS["SYS"])
 
     collected = expect or Expect()
     if narrowing is not None:
-        collected.forget(is_outside_part)
+        collected.forget(is_outside_part)  # other objects count as neither checked nor unknown; findings stay
     findings = []
     unknown_reasons = list(collected.unknown_reasons)
     doubts = [Doubt(object=collected.unknown_subjects[reason], message=reason.text) for reason in unknown_reasons]
@@ -180,7 +181,7 @@ def compute_outcome(
     if outcome.open_findings:
         outcome.verdict = "fail"
         if isinstance(error, AssertionError) and not error_text and len(outcome.open_findings) > 1:
-            # A bare assertion says less than the measurements that were reported before it.
+            # Drop the finding that was made above from an `assert` without a message. The others say more.
             outcome.findings = [finding for finding in findings if finding.object != control.title]
     elif unknown_reasons or undecodable:
         outcome.verdict = "unknown"
@@ -206,7 +207,10 @@ def _statement(error: AssertionError) -> str:
 
 
 def _unread_source(finding: Finding, snapshot: Snapshot) -> str:
-    """Return the name of an unread part that could hold the object that the finding misses, or an empty string."""
+    """If the finding says that an object does not exist, return the name of unread input that could contain it.
+
+    Unread input was not rendered (`gaps`) or not decoded (`problems`). Without any that fits, the result is empty.
+    """
     if (missing := finding.missing) is None:
         return ""
     parts: list[UnreadPart] = [*snapshot.gaps, *snapshot.problems]

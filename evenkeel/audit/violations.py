@@ -39,7 +39,10 @@ class Violation:
 
     @property
     def objects(self) -> list[str]:
-        """The objects on which a control may report the cause."""
+        """The objects on which a control may report the cause.
+
+        These are the cause's own object, and the workloads and Service of each row that is down for lack of Ready pods.
+        """
         without_pods = (row for row, cell in self.cells if cell is None and row.down_cause is None)
         down = [name for row in without_pods for name in (*row.workloads, f"Service {row.name}")]
         return list(dict.fromkeys([self.cause.object, *down]))
@@ -85,7 +88,8 @@ class MatrixAudit:
         """
         if violation.fault_verdict in (Verdict.FAIL, Verdict.WAIVED):
             return violation.fault_verdict
-        # A finding in the baseline accepts no more than the cells that were recorded with it.
+        # If these cells are not in the baseline (`debt`), ignore findings that are: an old finding must not excuse a
+        # new outage.
         findings = [
             finding
             for finding in self._findings_about(violation)
@@ -101,10 +105,10 @@ class MatrixAudit:
         return Verdict.WAIVED if waived else None
 
     def starvation(self, violation: Violation) -> str:
-        """Return how the machine was starved of CPU, if that may be all there is to the violation.
+        """Return the description of the test machine's CPU shortage, if that alone may explain the violation.
 
-        That is so if every cell is over its limit only by the measurement of an experiment that starvation left
-        without a verdict. Otherwise the result is empty.
+        It may if every cell was estimated within its limit, and was measured over it by an experiment whose verdict is
+        unknown and whose machine lacked CPU. Otherwise the result is empty.
         """
         reason = ""
         for _, cell in violation.cells:
@@ -157,7 +161,11 @@ class MatrixAudit:
 
     @cached_property
     def _counted_findings(self) -> dict[str, dict[str, list[Finding]]]:
-        """The findings that count, by control and object. A duplicate is represented by the finding that it repeats."""
+        """The findings that are not advice, by control and object, including those that a narrowed run leaves out.
+
+        A finding that is advice but has the same object, field and value (`evidence`) as an earlier one that is not
+        advice is a duplicate. The earlier finding is listed in its place.
+        """
         first_by_evidence: dict[tuple[str, str, str], Finding] = {}
         counted: dict[str, dict[str, list[Finding]]] = defaultdict(lambda: defaultdict(list))
         for outcome in self.outcomes:
@@ -188,6 +196,7 @@ def accept_rows(snapshot: Snapshot, waivers: Waivers, rows: list[Row]) -> list[R
 
 
 def _root_causes(row: Row) -> Iterator[tuple[Cell | None, Cause]]:
+    """Yield each cell of the row that exceeds its limit, with its first cause. None stands for being down now."""
     subject = row.workloads[0] if row.workloads else row.name
     if row.down_cause is not None:
         yield None, row.down_cause

@@ -35,7 +35,7 @@ class Waivers:
     evaluated_controls: set[str] = field(default_factory=set)  # ids of the controls that reached a verdict
 
     def accept(self, control: str, finding: Finding, *, counts: bool) -> Acceptance | None:
-        """Return what accepts a finding: a waiver, else the baseline if the finding `counts`, else None.
+        """Return what accepts a finding: a waiver, else the baseline if it `counts` (is not advice), else None.
 
         Call this once for each finding, because an entry of the baseline covers only as many as were recorded.
         """
@@ -50,8 +50,9 @@ class Waivers:
         return None if entry is None else as_acceptance(entry)
 
     def find(self, control: str, finding: Finding) -> Waiver | None:
-        """Return the valid waiver that covers a finding, or None. An expired one counts as matched but covers
-        nothing.
+        """Return the valid waiver that covers a finding, from the policy or else from an annotation, or None.
+
+        A matching waiver of the policy is recorded as used, even if it has expired and so covers nothing.
         """
         labels = getattr(finding.subject, "labels", None) or {}
         for index, waiver in enumerate(self.waivers):

@@ -32,7 +32,11 @@ def free_port() -> int:
 
 
 def _claim(port: int) -> bool:
-    """Take the UDP port of the same number as a lock: it leaves the TCP port free, and ends with this process."""
+    """Reserve a TCP port if it is free, and return whether that succeeded.
+
+    The UDP port of the same number is bound as a lock against other callers, so the TCP port itself stays free. The
+    lock lasts until this process ends or has made `MAX_CLAIMS` newer claims.
+    """
     claim = socket.socket(type=socket.SOCK_DGRAM)
     try:
         claim.bind((_LOOPBACK, port))

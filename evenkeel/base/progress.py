@@ -29,7 +29,10 @@ def record(message: str) -> None:
 
 @contextmanager
 def as_status(update: Callable[[str], None]) -> Iterator[None]:
-    """Pass the phases to `update` instead of writing a line for each, and repeat nothing."""
+    """Within the block, send the messages of `report` to `update` instead of the listener, and pause the heartbeat.
+
+    The heartbeat is the repetition of the latest message by `reporting_to`.
+    """
     token = _status.set(update)
     _has_status.set()
     try:
@@ -67,7 +70,9 @@ def reporting_to(write: Callable[[str], None]) -> Iterator[None]:
     def show_everywhere(message: str) -> None:
         if message != latest:  # the heartbeat repeats it often enough
             show(message)
-        if outer is not None:  # a command hides the output of the pytest session that it runs
+        # Also tell an enclosing `reporting_to`: a command hides the output of the pytest session that it runs, and
+        # shows the progress itself.
+        if outer is not None:
             outer(message)
 
     outer = _listener.get()

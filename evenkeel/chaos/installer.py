@@ -44,7 +44,9 @@ _NO_ERROR = re.compile(r"Warning:|ensure CRDs|[WI]\d{4} |\s*$")
 class Installer:
     """Installs an environment into `cluster`, whose nodes already have the `local_images`.
 
-    `announce` is called with each obstacle as soon as it is certain, so that the user need not wait for the end.
+    An obstacle is a reason why an object can't be installed or a workload does not start. `announce` is called with
+    each obstacle as soon as it is certain, so that the user need not wait for the end. `_watch` follows the workloads
+    that are not ready yet. It `is_over` once each of them has a certain obstacle, or progress has stalled.
     """
 
     installation: Installation
@@ -176,7 +178,7 @@ class Installer:
                 return
 
     def _observations(self) -> Iterator[float]:
-        """Update the watch every few seconds, and yield the time."""
+        """Update the watch every few seconds for up to `TIMEOUT_S`, show what is still awaited, and yield the time."""
         for _ in attempts(TIMEOUT_S, POLL_S):
             self._watch.update(self._read().pending(), now := time.monotonic())
             if awaited := sorted(self._watch.pending.keys() - self._watch.certain.keys()):
@@ -196,7 +198,7 @@ def admit_clients(rest: Rest, scrapers: Collection[str]) -> list[str]:
 
     The nodes' addresses are admitted, because a request has a node's address if it comes through the API server's
     proxy, or from a probe pod through a node port. A pod in the host's network also has its node's address, and must
-    not gain access. If the application has such a pod, the worker nodes are therefore not admitted.
+    not gain access. If the application has such a pod, its node and all worker nodes are therefore left out.
 
     Raises:
         RestError: A request failed.
@@ -204,9 +206,11 @@ def admit_clients(rest: Rest, scrapers: Collection[str]) -> list[str]:
     resource = f"{network_policy.API_VERSION}/networkpolicies"
     policies = rest.items(f"/apis/{resource}", NetworkPolicy)
     pods = rest.items("/api/v1/pods", Pod)
-    hosts = {pod.spec.node_name for pod in pods if pod.spec.host_network and pod.namespace != "kube-system"}
-    nodes = [node for node in rest.items("/api/v1/nodes", Node) if node.control_plane or not hosts]
-    addresses = [*scrapers, *(node.address for node in nodes if node.name not in hosts)]
+    host_network_nodes = {
+        pod.spec.node_name for pod in pods if pod.spec.host_network and pod.namespace != "kube-system"
+    }
+    nodes = [node for node in rest.items("/api/v1/nodes", Node) if node.control_plane or not host_network_nodes]
+    addresses = [*scrapers, *(node.address for node in nodes if node.name not in host_network_nodes)]
     for manifest in network_policy.exemptions(policies, addresses):
         # The repository may already have a policy of that name, from the advice for a real cluster.
         metadata = {"generateName": f"{manifest['metadata']['name']}-"}

@@ -111,6 +111,7 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     if not config.getoption("evenkeel_allow_disruption", default=False) or config.getoption("collectonly"):
         return
     cluster = get_session(config).input.cluster
+    # A test is an experiment if it uses the `disruption` fixture.
     if cluster is None or not any(
         full_name("disruption") in getattr(item, "fixturenames", ()) for item in session.items
     ):

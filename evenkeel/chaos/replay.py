@@ -66,10 +66,15 @@ class _NewPolicy:
         self._services: set[str] = set()
 
     def for_history(self, history: AnyHistory) -> Profile:
-        """Return this policy, applied to the built-in profile that the history used. Raises `ProfileError`."""
+        """Return this policy, applied to the built-in profile that the history used. Raises `ProfileError`.
+
+        This also collects what `doubts` needs: the limits and tier patterns that are new or stricter, and the services
+        that the history has. The returned policy notes each limit that a check looks up.
+        """
         old = history.policy
         detected = old.extends if old.extends in profiles.built_in_names() else profiles.DEFAULT_PROFILE
         new = profiles.load(policy=self._file, detected=detected)
+        # A limit counts only if it is stricter than both the run's policy and the built-in profile.
         self._added_limits |= _stricter_limits(new, old) & _stricter_limits(new, profiles.load(new.extends or ""))
         self._added_patterns |= _changed_patterns(new, old)
         self._has_lower_default |= new.recovery_budget_s < old.recovery_budget_s
@@ -164,7 +169,11 @@ def replay(run: Run, directory: Path, policy_file: Path | None = None) -> Run:
 
 @contextmanager
 def _opened(saved: Result | Load, directory: Path, policy: _NewPolicy | None) -> Iterator[tuple[AnyHistory, Profile]]:
-    """Yield the history of a result, and the policy by which to judge it."""
+    """Yield the history of a result, and the policy by which to judge it.
+
+    It raises `HistoryError` if the file belongs to another result, or if judging it within the `with` statement fails
+    because its values are inconsistent.
+    """
     path = directory / Path(saved.history or "").name
     history: AnyHistory = history_file.load(path, AnyHistory)
     try:
@@ -214,6 +223,8 @@ def _plan_result(saved: PlanResult, findings: Findings) -> PlanResult:
 
     No new fault can be injected, so a subject that would now need another fault is reported as not tested.
     """
+    # Prepare a reason for every subject, which is one test of the plan. It is used only if the new findings leave the
+    # subject without a result.
     further = [Untested(tested.subject, Omission.NOT_MEASURED, "it needs another fault") for tested in saved.tested]
     omissions = {untested.subject: untested for untested in (*further, *saved.untested)}
     pending = [omissions[subject] for subject in findings.pending(omissions) if subject in omissions]

@@ -101,7 +101,7 @@ def audit(
         exit_with_error("--base needs a Git ref and a PATH in a checkout, and can't be combined with --if")
     if base and (output in ("html", "matrix") or advice or show_all):
         exit_with_error("--base prints only what changed, so --all, --advice, -o matrix and -o html do not apply")
-    if base and (owners or namespace):  # a change could move its own failures out of the part, by a label
+    if base and (owners or namespace):  # a change could hide its failures by changing their owner or namespace
         exit_with_error("--base judges the whole change, whoever owns it; leave out --owner and --namespace")
     if output == "html":
         run_dir = run_directory(run_dir)

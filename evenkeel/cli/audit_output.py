@@ -52,7 +52,10 @@ def print_results(results: Sequence[AuditResult], output: str, *, advice: bool =
 
 
 def print_errors(results: Sequence[AuditResult], *, show_all: bool = False) -> None:
-    """Print the errors of the runs on standard error. Call it last, because they explain the exit code."""
+    """Print the errors of the runs on standard error. Call it last, because they explain the exit code.
+
+    Without `show_all`, the list is shortened, and omits audits that don't affect the exit code (`matters`).
+    """
     errors = list(dict.fromkeys(error for result in results if result.matters or show_all for error in result.errors))
     if len(errors) > MAX_ERRORS and not show_all:  # the last one may be the reason for an interruption
         errors[MAX_ERRORS - 1 : -1] = [f"{len(errors) - MAX_ERRORS:,} more errors, which --all shows"]

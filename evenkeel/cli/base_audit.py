@@ -1,4 +1,8 @@
-"""`evenkeel audit --base`: audits the work tree and the merge base, and prints the differences."""
+"""`evenkeel audit --base`: audits the work tree and the merge base, and prints the differences.
+
+`approved` are the settings of the base: its policy, baseline and suites. An environment *gates* if its failures fail
+the audit.
+"""
 
 from __future__ import annotations
 
@@ -170,9 +174,16 @@ def _with_former_sources(
     tree: BaseTree,
     lines: Sequence[ChangedLine],
 ) -> list[EnvironmentComparison]:
+    """Return `comparisons` with the failures that occur if an environment is still deployed from its old sources.
+
+    `old` is the environment's audit in the base. It is compared with an audit of what the same sources render in the
+    work tree (`former.after`).
+    """
     before, after = former.before, settings.under_review(former.after, former.before)
     [new] = _audit([after], approved, None).values()
-    everything = frozenset({tree.work_tree})  # what leaves these sources may well be in the current ones
+    # A workload that has left the old sources may be in the new ones. Treat every file as the input of another
+    # environment, so that the workload is not reported as no longer audited.
+    everything = frozenset({tree.work_tree})
     change = Change(
         tree, [after], {after.name: before}, {after.name: new}, is_declared=True, inputs_of_others=everything
     )
@@ -188,7 +199,8 @@ def _audit(
     results = environment_audits.audit_all(environments, approved.arguments, run_dir, approved.suites, named=named)
     audits = {}
     for environment, result in zip(environments, results, strict=False):
-        # A manifest that can't be read is a gap here, which fails only if it is new.
+        # An unreadable manifest also gives the exit code for bad input, but must not end the command. The comparison
+        # reports it as a gap, which fails only if it is new.
         is_rejected = result.exit_code == EXIT_BAD_INPUT and not manifest_problems(environment.snapshot)
         if result.run is None or is_rejected or result.exit_code in (EXIT_INTERRUPTED, EXIT_INTERNAL_ERROR):
             for error in result.reasons_for_stopping:
@@ -209,6 +221,7 @@ def _print(result: BaseComparison, output: str) -> None:
 
 
 def _annotations(result: BaseComparison) -> Iterator[Annotation]:
+    """Yield an annotation for each difference that has a source line, and is worse, unknown or needs a review."""
     for difference, environments in base_text.distinct_differences(result):
         needs_review = difference.direction in (Direction.WORSE, Direction.UNKNOWN) or difference.needs_review
         if difference.source is None or not needs_review:

@@ -118,6 +118,10 @@ def role(
 
 
 def _disruptor_role(ids: list[str], app: str, namespace: str) -> str:
+    """Return the RBAC manifests that permit the faults `ids` on `app`, within `namespace` if one is given.
+
+    The id `api` stands for the faults that need only the API, and `all` adds those that use privileged pods on nodes.
+    """
     from evenkeel.chaos.context.application import parse
     from evenkeel.chaos.experiment.role import api_only_faults, manifests, namespace_manifests, node_faults
     from evenkeel.chaos.faults import experiment

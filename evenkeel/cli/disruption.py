@@ -80,7 +80,8 @@ def build_settings(**values: Any) -> Settings:
 def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed: bool) -> Iterator[None]:
     """Prepare the cluster for the experiments `ids`, and clean up after the last one.
 
-    Invalid input and cluster errors end the command with a one-line message and exit code 4.
+    `allowed` says that the cluster may be changed. Only then does this refuse a cluster that another run is using, and
+    clean up. Invalid input and cluster errors end the command with a one-line message and exit code 4.
     """
     from evenkeel.base import progress
     from evenkeel.chaos.clients.data.catalogue import find
@@ -108,7 +109,7 @@ def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed
             _ = settings.applications, settings.named_edges  # raises if a name is invalid
             monitoring.check_options(settings)
             if settings.data_url:
-                find(settings.data_url)
+                find(settings.data_url)  # raises if the URL is not supported
             cluster = settings.open_cluster()
             runner.check_reachable(cluster)
             if allowed:

@@ -53,7 +53,11 @@ MAX_SILENCE_S = 300.0  # some CI systems end a job that prints nothing for ten m
 
 
 def execute(service: str, settings: Settings, command: str, *, probe_pods: bool, json: bool) -> int:
-    """Observe while `command` runs. Write the report, and return the exit code."""
+    """Observe while `command` runs. Write the report, and return the exit code.
+
+    The observation is set up as an experiment without a fault. If it gives no results, the run is recorded with its
+    problems, and the command ends with an error.
+    """
     if service and settings.namespace and "/" not in service:
         service = f"{settings.namespace}/{service}"
     scope = Scope(service=service) if service else Scope(namespaces=[settings.namespace])
@@ -65,6 +69,7 @@ def execute(service: str, settings: Settings, command: str, *, probe_pods: bool,
     assert writer.directory is not None
     run.settings = replace(run.settings, run_directory=str(writer.directory))
     clients = ObservingClients(run, plan)
+    # A `Block` runs the steps of one experiment. Here, `begin` starts the probes and injects nothing.
     block = Block(run, clients=clients)
     code = EXIT_INTERRUPTED
     with block.opened():
@@ -89,6 +94,7 @@ def execute(service: str, settings: Settings, command: str, *, probe_pods: bool,
 
 
 def _judge(observation: Observation, directory: Path) -> list[Result]:
+    """Return the results of the observation, and save its measurements so that they can be judged again."""
     experiments, file = results(observation), REMAINDER + history_file.SUFFIX
     try:
         history_file.save(observation, directory / file)
@@ -133,6 +139,7 @@ def _showing_news(clients: ObservingClients) -> Iterator[None]:
 
 
 def _run_until_settled(clients: ObservingClients, command: str, signals: Sequence[int], *, json: bool) -> Check:
+    """Run `command`, wait until the pods have settled or a signal arrives, and return how the command ended."""
     check = run_command(command, signals, stdout=sys.__stderr__ if json else None)
     ended = time.monotonic()
     _say(f"{check.message.capitalize()}." + ("" if signals else " Observing until the pods have settled."))
@@ -172,6 +179,7 @@ def _say(text: str) -> None:
 def _conclude(
     clients: ObservingClients, writer: RunWriter, experiments: list[Result], *, interrupted: bool, json: bool
 ) -> int:
+    """Put the results into the run, write its reports, print the summary, and return the exit code."""
     run = writer.run
     run.experiments = experiments
     run.matrix = replace(with_measurements(clients.plan.matrix, experiments), evaluated=False)
@@ -253,6 +261,7 @@ def _gap_line(target: Target) -> str:
 
 
 def _cell_lines(run: model.Run) -> Iterator[str]:
+    """Yield a line that compares estimate and measurement for each cell of the failure matrix that was observed."""
     for row in run.matrix.rows if run.matrix else ():
         for cell in row.cells:
             if measurement := worst_measurement(row, cell, run.experiments):

@@ -1,4 +1,7 @@
-"""Audits the environments of a repository one after another, each with its own run."""
+"""Audits the environments of a repository one after another, each with its own run.
+
+An environment *gates* if its failures fail the audit. A run's *part* is what `--owner` and `--namespace` select.
+"""
 
 from __future__ import annotations
 
@@ -53,6 +56,7 @@ def audit_all(
         results.append(result)
         if result.run is None or result.exit_code == EXIT_INTERRUPTED:
             break
+        # The next audit reuses this provenance instead of collecting it again.
         plugins = [_SameOrigin(result.run.origin)]
     return results
 
@@ -80,9 +84,10 @@ def write_summary(results: Sequence[AuditResult], run_dir: Path) -> None:
 
 
 def exit_code(results: Sequence[AuditResult]) -> int:
-    """Return the worst exit code of the environments that gate, or 5 if none does.
+    """Return the worst exit code of the environments that gate and of audits that broke. It is not 0 if none gates.
 
-    One may have no service if another has.
+    If one environment passes, another that has no service to evaluate is ignored, provided that it has other workloads
+    or that the baseline accepts this.
     """
     deciding = [result for result in results if result.matters]
     if any(result.exit_code == 0 for result in deciding):

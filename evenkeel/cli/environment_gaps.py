@@ -20,7 +20,11 @@ NOT_REACHED = "it does not run on kind, or the load test did not get to it"
 
 
 def undriven_autoscalers(declared: Sequence[Document], loads: Sequence[Load]) -> list[str]:
-    """Return a line with the reason for each autoscaler whose load test has not run to its end."""
+    """Return a line with the reason for each autoscaler whose load test has not run to its end.
+
+    `declared` are the autoscalers in the manifests. They are matched with the load tests by the workload that they
+    scale. A load test without `metrics` has not finished.
+    """
     by_target = {load.target: load for load in loads if load.variant == PROBES_VARIANT}
     undeclared = dict(by_target)  # such as those that an operator creates
     reasons = {}
@@ -62,7 +66,10 @@ def unjudged_objectives(objectives: Sequence[Objective], experiments: Sequence[E
 
 
 def excused_objectives(experiments: Sequence[Experiment]) -> list[str]:
-    """Return a sentence for each objective that was missed while a needed dependency was disturbed."""
+    """Return a sentence for each objective that a fault missed without failing for it.
+
+    Objectives are not enforced while a dependency that the service needs is disturbed.
+    """
     sentences = {
         (experiment.name, check.subject): f"Missed in {experiment.name}, which has no limit: {check.message}."
         for experiment, check in _objective_checks(experiments)

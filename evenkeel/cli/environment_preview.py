@@ -128,7 +128,12 @@ class Preview:
         return make_plan(application, scope.subjects(application), constraints)
 
     def _application(self, scope: Scope) -> Application:
-        """On the cluster, their node tells the prerequisites from the services. Here, their source does."""
+        """Return the application that the manifests describe, as `prove` would find it on a new kind cluster.
+
+        Prerequisites, such as an operator or a stand-in database, are kept apart from the services under test. On a
+        cluster they are recognized by their node. Here they are the workloads that remain without the application's own
+        installation `steps`.
+        """
         workloads = all_workloads(dataclasses.replace(self.installation, steps=()).snapshot())
         references = {workload.reference for workload in workloads}
         wider = Scope(namespaces=sorted({*scope.namespaces, *(workload.namespace for workload in workloads)}))
@@ -164,6 +169,7 @@ class Preview:
         return self.settings.locustfile or self._profile.traffic.locustfile
 
     def _check_policy(self) -> None:
+        """Raise an error if a probe, address, objective, journey or locustfile of the policy can't be used on kind."""
         profile = self._profile
         for key, probes in profile.probes.items():
             if key in self._services:
@@ -205,6 +211,7 @@ class Preview:
                 yield workload.reference, own_service.NO_TRAFFIC
 
     def _further_tests(self) -> Iterator[str]:
+        """Yield a sentence for each thing that the run tests besides the planned faults."""
         if driven := [workload for workload, reason in self._autoscalers() if not reason]:
             scaling = ScalingSettings(down=ScalingRules(SHORT_WINDOW_S))
             duration = format_estimate(
@@ -233,7 +240,12 @@ class Preview:
 
 
 def _as_on_kind(service: Service) -> Service:
-    """Manifests are estimated for their worst placement, and without a control plane. A new cluster spreads pods."""
+    """Return the service with its estimates adapted to a new kind cluster, for the preview of the plan.
+
+    Estimates from manifests assume the worst placement of pods, but a new cluster spreads them. So in scenarios that
+    hit nodes, an outage becomes `OK` if it is only `possible` or is caused by a dependency (`chain`). Manifests also
+    have no control plane, so a cell for that scenario is added.
+    """
 
     def placed(cell: Cell) -> Cell:
         effect = Effect.OK if cell.possible or cell.chain else cell.effect

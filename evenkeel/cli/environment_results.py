@@ -98,17 +98,20 @@ def session_code(run: Run, exit_code: int) -> int:
 def complete(run: Run, obstacles: Sequence[Obstacle], notes: Sequence[str], declared: Collection[str] = ()) -> None:
     """Add the notes and the coverage control to the run, and mark the workloads that did not start as unknown.
 
-    `declared` are the names of the services that the audit found in the manifests.
+    `obstacles` say which workloads did not start, and why. `declared` are the names of the services that the audit
+    found in the manifests.
     """
     plan = run.plan or PlanResult()
     run.plan = replace(plan, notes=[*notes, *plan.notes])
     run.controls += [_coverage_control(plan, declared)] if plan.tested else []
     matrix = run.matrix or Matrix()
     unstarted = {obstacle.subject for obstacle in obstacles}
-    rows = [row for row in matrix.rows if unstarted.isdisjoint(row.workloads) and not row.shared]  # those are kind's
+    # Shared rows, such as the API and DNS, are dropped too, because they describe kind and not the real cluster.
+    rows = [row for row in matrix.rows if unstarted.isdisjoint(row.workloads) and not row.shared]
     gaps = [CoverageGap(name=obstacle.subject, reason=obstacle.explanation) for obstacle in obstacles]
     matrix = with_gap_rows(replace(matrix, rows=rows), gaps)
-    # The reports take the reason for a gap from the coverage of an audit, and any other from its cells.
+    # For a row marked as a `gap`, reports look for the reason in the coverage of an audit. Clear the mark, so that they
+    # show the reason in the row's cells.
     run.matrix = replace(matrix, rows=[replace(row, gap=False) for row in matrix.rows])
 
 

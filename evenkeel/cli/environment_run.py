@@ -118,6 +118,7 @@ def execute(request: Request) -> int:
 
 
 def _plan(request: Request, policy: Profile) -> tuple[str, Installation]:
+    """Return the name of the one selected environment and the plan for installing it, or end the command."""
     declaration = declarations.find([Path(HERE)], request.reader.render_options(), request.values["policy"])
     if declaration is None:
         exit_with_error("no environment is declared in evenkeel.yaml; `evenkeel init .` proposes them")
@@ -160,6 +161,7 @@ class _EnvironmentRun:
     _autoscalers: Sequence[Document] = ()
 
     def execute(self, audit: model.Run) -> int:
+        """Create the cluster, install and test the environment, write the report, and return the exit code."""
         run = self.writer.run
         run.cluster = model.Cluster(name=kind.CONTEXT, provider="kind", environment=self.name, declared=True)
         run.profile, run.strict, run.matrix = audit.profile, audit.strict, audit.matrix
@@ -187,6 +189,10 @@ class _EnvironmentRun:
         return self._conclude([row.name for row in rows_of(audit) if not (row.shared or row.gap)])
 
     def _install(self, cluster: kind.KindCluster) -> None:
+        """Load the local images, install the environment, and let Prometheus scrape it.
+
+        What can't start is kept in `_obstacles`. It prevents a pass, but does not end the run.
+        """
         rest = Rest.for_cluster(cluster)
         nodes_by_image = self.installation.nodes_by_image(rest.items("/api/v1/nodes", Node))
         local = kind.load_local_images(cluster, nodes_by_image, progress.report)
@@ -209,6 +215,7 @@ class _EnvironmentRun:
         self.writer.save()
 
     def _test(self) -> None:
+        """Run the load tests of the autoscalers, the faults and the user's tests, or with `only_suites` the last."""
         values = {**self.request.values, "cluster": "kind", "context": kind.CONTEXT, "kubeconfig": None}
         values |= {"environment": self.name, "accept_outage": True}  # nobody else uses this cluster
         values["profile"] = values["profile"] or on_kind.KIND  # `extends` in the policy describes the real cluster
@@ -225,6 +232,7 @@ class _EnvironmentRun:
             return
         self._check_unsent_probes(settings)
         values |= {"controls": "", "since": ""}  # they are for the audit and the report
+        # The default of --app is the reference application, which is not installed here.
         if values["app"] == options.REFERENCE_APP:
             values["app"] = running[0]
         if not self.request.only_suites:
@@ -259,6 +267,7 @@ class _EnvironmentRun:
         Such a probe may be meant for another environment. But if its namespace is installed here and no environment has
         the Service, the run must not pass: the Service may have been renamed, and would silently go unprobed.
         """
+        # The profile that is loaded for the cluster keeps only the probes whose Service exists there.
         absent = sorted(on_kind.adapt(self.policy).probes.keys() - settings.load_profile().probes.keys())
         if absent:
             self._note(f"No probe is sent to {join_truncated(absent)}: kind has no such Service.")
@@ -277,6 +286,7 @@ class _EnvironmentRun:
             self._note(remark)
 
     def _prove(self, settings: Settings, scope: Scope) -> None:
+        """Run the faults of `prove`, and record their outcome. An untested required scenario prevents a pass."""
         try:
             code, reason = prove_runner.measure(PlanRun(scope, settings, self.request.seconds), self.writer)
         finally:
@@ -290,6 +300,10 @@ class _EnvironmentRun:
     def _run_suites(
         self, title: str, values: Mapping[str, Any], layers: Sequence[str], folders: Sequence[Path] = ()
     ) -> None:
+        """Run the built-in suites of `layers` and the tests in `folders` with pytest, and add the results to the run.
+
+        `title` names this step in messages. Raises `KeyboardInterrupt` if the session was interrupted.
+        """
         with TemporaryDirectory() as directory:  # of the session's own report, only the histories are kept
             arguments = options.to_arguments(**{**values, "run_dir": directory})
             session = run_session.run([*arguments, "--capture=no"], layers, folders)
@@ -307,6 +321,7 @@ class _EnvironmentRun:
             raise KeyboardInterrupt
 
     def _add(self, part: model.Run, title: str, code: int) -> None:
+        """Merge `part`, the run of the step named `title`, into the whole run, and record the step's exit code."""
         run = self.writer.run
         run.controls += part.controls
         run.passed_tests += part.passed_tests
@@ -318,6 +333,10 @@ class _EnvironmentRun:
         self.writer.save()
 
     def _add_gaps(self) -> None:
+        """Record the autoscalers and objectives that were not tested, and drop the load tests that did not apply.
+
+        An objective that could not be judged prevents a pass.
+        """
         run = self.writer.run
         for remark in environment_gaps.excused_objectives(run.experiments):
             self._note(remark)

@@ -98,7 +98,10 @@ def _command_line(paths: Sequence[Path], reader: environments.EnvironmentReader,
 
 
 def run_audit(environment: Environment, arguments: Sequence[str] = (), suites: Sequence[Path] = ()) -> Run:
-    """Return the audit of an environment. End the command if it is incomplete, because it then shows nothing."""
+    """Return the audit of an environment. End the command if it is incomplete, because it then shows nothing.
+
+    The baseline is not applied (`has_debt`), so that the failures that it accepts are fixed too.
+    """
     from evenkeel.base.result.model import State
     from evenkeel.cli import suite_runner
 

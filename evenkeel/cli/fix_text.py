@@ -69,6 +69,7 @@ def _names(proposal: Proposal, subjects: Iterable[EnvironmentObject]) -> str:
 
 
 def _changes(proposal: Proposal) -> Iterator[str]:
+    """Yield a line for each remedy that was applied, or for what was done instead of it, with the files."""
     files: dict[str, list[str]] = defaultdict(list)
     for key, paths in proposal.applied.items():
         files[proposal.substitutes.get(key, key.remedy)].append(paths[0].as_posix())
@@ -77,11 +78,14 @@ def _changes(proposal: Proposal) -> Iterator[str]:
 
 
 def _improvements(proposal: Proposal) -> Iterator[str]:
+    """Yield the cells that the fixes improve, with one line for all services that improve in the same way."""
     cells: dict[EnvironmentObject, list[str]] = defaultdict(list)
     for improvement in verification.improvements(proposal.before, proposal.after):
         change = (
             f"{improvement.before.scenario.label} {format_cell(improvement.before)} → {format_cell(improvement.after)}"
         )
+        # A `hidden` improvement has fixed the service itself, but the cell still shows the outage of a dependency. The
+        # last service in `chain` is that dependency, so the text becomes "drain fails only with db".
         if improvement.hidden:
             change = f"{improvement.before.scenario.label} fails only"
         if improvement.after.chain:
@@ -140,6 +144,11 @@ def question(proposal: Proposal, command: str) -> str:
 
 
 def _remaining(proposal: Proposal) -> Iterator[str]:
+    """Yield a line for each remedy that is left to apply by hand, with its objects and why it was not applied.
+
+    The remedies with the most objects come first. A workload is held back if it needs a second pod, which the user must
+    approve. Its patches are left out here, because `question` asks about it.
+    """
     subjects: dict[tuple[str, str], list[EnvironmentObject]] = defaultdict(list)
     for name, audited in proposal.after.items():
         causes = list(candidates.open_causes(audited))
@@ -156,6 +165,7 @@ def _remaining(proposal: Proposal) -> Iterator[str]:
 
 
 def _gaps(proposal: Proposal) -> Iterator[str]:
+    """Yield a line for each reason why some input was not evaluated, with the names of that input."""
     subjects: dict[str, list[EnvironmentObject]] = defaultdict(list)
     for name, audited in proposal.after.items():
         snapshot = audited.environment.snapshot
@@ -175,6 +185,7 @@ def _gaps(proposal: Proposal) -> Iterator[str]:
 
 
 def _version_bound(proposal: Proposal) -> str:
+    """Return a note if the fixes are for an old Kubernetes, because an object uses an API version that was removed."""
     if (bound := proposal.version_bound) is None:
         return ""
     needed = max((cluster_version.needed_minor(fix.patch) for fix in proposal.fixes), default=0)
@@ -191,6 +202,7 @@ def _report_only(proposal: Proposal) -> str:
 
 
 def _changed_environments(proposal: Proposal) -> str:
+    """Say which environments the diff changes, and which edited charts take effect only after a new release."""
     names = proposal.changed_environments
     is_obvious = not names or (len(proposal.before) == 1 and list(proposal.before) == list(names))
     sentences = [] if is_obvious else [f"Environments that the diff changes: {', '.join(names)}."]
@@ -216,6 +228,7 @@ def yaml_to_paste(proposal: Proposal) -> str:
 
 
 def _snippets(fix: Fix) -> Iterator[str]:
+    """Yield the YAML to paste for a fix: any parameters of an OpenShift Template, and then the patch or new object."""
     if fix.parameters:
         parameters = [{"name": name, "value": value} for name, value in fix.parameters.items()]
         title = f"# Set in {fix.document.location.file.name}, and wherever another value is passed"

@@ -97,6 +97,7 @@ def _base_directory(run_dir: Path | None) -> Path:
 
 
 def _members(contexts: list[str], kubeconfig: Path | None, kubeconfigs: Path | None) -> list[Member]:
+    """Return the clusters that either `--contexts` or `--kubeconfigs` names, or end the command with an error."""
     from evenkeel.cli.fleet_audits import Member
 
     names = [name.strip() for option in contexts for name in option.split(",") if name.strip()]

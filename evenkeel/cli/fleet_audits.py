@@ -129,7 +129,8 @@ def audit_all(members: Sequence[Member], options: Sequence[str], base: Path, par
                     f"{len(results)} of {len(members)}  {result.cluster}: {result.error or result.verdict.value}"
                 )
         pool.shutdown(wait=False, cancel_futures=True)
-        while not all(audit.done() for audit in pending):  # one may just be starting
+        # Audits are still pending only after a signal. Kill repeatedly, because a thread may just be starting one.
+        while not all(audit.done() for audit in pending):
             for process in psutil.Process().children():
                 with suppress(psutil.Error):
                     process.kill()
@@ -138,6 +139,7 @@ def audit_all(members: Sequence[Member], options: Sequence[str], base: Path, par
 
 
 def _audit_member(member: Member, options: Sequence[str], base: Path) -> ClusterResult:
+    """Run `evenkeel audit` on one cluster in a subprocess, and return its result or the reason why there is none."""
     cluster_args = to_arguments(kubeconfig=member.kubeconfig, context=member.context)
     try:
         directory = runs.new_run_directory(member.folder(base))

@@ -1,6 +1,7 @@
 """The steps of `evenkeel init`, which audit the input and then write the policy and baseline, or prune the baseline.
 
-`initialize` and `prune` return the lines that the command prints.
+`initialize` and `prune` return the lines that the command prints. *Debt* is the failures that the baseline accepts
+until they expire. An environment *gates* if its failures fail the audit, and is *report-only* otherwise.
 """
 
 from __future__ import annotations
@@ -65,7 +66,11 @@ class InitInput:
 
     @cached_property
     def declarations(self) -> dict[str, DeclaredEnvironment]:
-        """The declarations of those `environments` that can have one, with paths relative to the policy."""
+        """The entries for `environments` in the policy, by name, with paths relative to the policy.
+
+        An environment that can't be declared is left out. The result is empty unless all paths are in the policy's
+        repository. If the whole input is one environment, it is named `default`.
+        """
         declared = {environment.name: own for environment in self.environments if (own := environment.declare())}
         if not declared:
             return {}
@@ -96,7 +101,10 @@ class InitInput:
         return options.to_arguments(cluster=self.source.cluster, **{name: getattr(self.source, name) for name in names})
 
     def draft(self, report_only: Sequence[ReportOnlyProposal]) -> first_policy.Draft:
-        """Return the proposals for a new policy, in which the other environments gate."""
+        """Return the proposals for a new policy, in which all environments gate except those in `report_only`.
+
+        The proposals about workloads are derived only from the environments that gate, or else from the cluster.
+        """
         source = self.source
         if not self.environments:
             opened = open_input(replace(source, policy=""))  # the policy does not exist yet
@@ -184,7 +192,7 @@ def initialize(subject: InitInput) -> list[str]:
             audits = subject.audit(baseline_path)
         _require_service(audits)
         warnings += _undeclared_gaps(subject, audits) if draft is not None or extended_text else []
-        # An environment that is only reported has debt too: it gates in a run with --environment.
+        # Record the failures of report-only environments too, because they gate in a run with --environment.
         debt = baseline_runs.record(audits, today() + timedelta(days=DEBT_DAYS))
         _write(baseline_path, baseline.render(debt))
     broken_tests = {control.id for audit in audits for control in audit.run.controls if control.layer == TESTS_LAYER}
@@ -228,6 +236,8 @@ def _with_declaration(subject: InitInput) -> str:
 
 def _undeclared_gaps(subject: InitInput, audits: Sequence[baseline_runs.Audit]) -> list[str]:
     """Return a warning about files that may be deployed but can't be declared, such as a link out of the repository."""
+    # A gap is input that could not be rendered. Warn only of the gaps that the declaration hides: their files were
+    # found before it was written, but the audits no longer report them, and it does not name them as `values`.
     files = {os.path.realpath(gap.file) for audit in audits if audit.run.coverage for gap in audit.run.coverage.gaps}
     sources = (source for environment in subject.declarations.values() for source in environment.sources)
     files |= {os.path.realpath(subject.policy_path.parent / name) for source in sources for name in source.values}
@@ -261,6 +271,7 @@ def prune(subject: InitInput) -> list[str]:
         _write(path, baseline.render(after))
     lines = [f"Removed {count(len(before.entries) - len(after.entries), 'line')} from {path}."]
     lines.append(f"Left: {_describe_debt(after)}.")
+    # Name what these audits could not check: other environments, and weaknesses, which only a real fault shows.
     weaknesses = [entry for entry in after.findings if entry.control in WEAKNESS_KINDS]
     others = {entry.environment or "a cluster" for entry in after.entries if entry not in weaknesses}
     others -= {audit.environment or "a cluster" for audit in audits}

@@ -70,7 +70,10 @@ def _results(run: Run) -> list[Result]:
 
 
 def _exit_status(run: Run) -> tuple[int, str]:
-    """Return the exit code for the faults and load tests alone, with a reason unless their verdicts are the reason."""
+    """Return the exit code for the faults and load tests alone, with a reason unless their verdicts are the reason.
+
+    A run that did not finish, or in which nothing has passed or is waived, never gets the code 0.
+    """
     faults = replace(run, controls=[], experiments=_results(run))
     verdict.summarize(faults, 0)
     outcomes = [(faults.summary.exit_code or 0, services.exit_reason(faults.services) or "; ".join(run.problems))]

@@ -171,7 +171,10 @@ def main() -> None:
 
 
 def _upload_runs(code: int) -> int:
-    """Upload the runs to `$EVENKEEL_STORE`, if it is set, and return the resulting exit code."""
+    """Upload the runs to `$EVENKEEL_STORE`, if it is set, and return the resulting exit code.
+
+    Only `run` and `--fleet` upload. A failed upload changes `code` only if it is 0.
+    """
     store_url = os.environ.get("EVENKEEL_STORE", "")
     if not store_url or not (sys.argv[1:2] == ["run"] or "--fleet" in sys.argv):
         return code

@@ -39,6 +39,7 @@ def with_modes(*modes: Mode) -> Callable[[Command], Command]:
             function = _choose(default, modes, options, given, values.get("output", "text"))
             function(**{name: values[name] for name in _parameters(function)})
 
+        # Typer reads the options from the signature, so give the command the parameters of all the functions.
         parameters = {"invocation": Parameter("invocation", Parameter.KEYWORD_ONLY, annotation=typer.Context)}
         for function in (default, *(mode.function for mode in modes)):
             for name, parameter in _parameters(function).items():

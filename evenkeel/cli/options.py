@@ -101,7 +101,7 @@ def suite_option(name: str, *names: str, **overrides: Any) -> Any:
 
 
 def suite_options(*names: str, **overrides: Any) -> OptionGroup:
-    """Return a group of suite options that are passed on unchanged."""
+    """Return the Typer options for these options of the pytest suites. Each gets the type of its default value."""
     kinds: dict[str, Any] = {name: type(OPTIONS[name].default) for name in names}
     kinds = {name: list[str] if kind is list else kind for name, kind in kinds.items()}
     return {

@@ -61,7 +61,11 @@ def execute(plan_run: PlanRun) -> int:
 
 
 def measure(plan_run: PlanRun, writer: RunWriter) -> tuple[int, str]:
-    """Run the faults, add their results to a run that has no others yet, and return the exit code with its reason."""
+    """Run the faults, add their results to a run that has no others yet, and return the exit code with its reason.
+
+    The report is saved after each fault. An interruption or an error that ends the run is not raised: the tests that
+    remain are recorded as untested, with that reason.
+    """
 
     def save_result(fault: PlannedFault) -> None:
         if not plan_run.settings.environment:  # stand-ins on kind say nothing about the declared dependencies
@@ -111,6 +115,7 @@ def _show_plan(plan_run: PlanRun) -> None:
 
 
 def _announce(plan_run: PlanRun, fault: PlannedFault) -> None:
+    """Print which fault starts next, the estimated time left, and whether it is repeated to confirm a weakness."""
     done = len(plan_run.findings.experiments)
     total = done + len(plan_run.plan.faults)
     action = describe_action(fault.kind, fault.targets, plan_run.scope.prefix)
@@ -120,6 +125,7 @@ def _announce(plan_run: PlanRun, fault: PlannedFault) -> None:
 
 
 def _record_dependencies(plan_run: PlanRun, fault: PlannedFault) -> None:
+    """Save which dependencies this fault has shown to be hard or soft, in the file that audits read."""
     outcomes = [outcome for subject, outcome in plan_run.findings.calls.items() if subject in fault.subjects]
     try:
         measurements.record(plan_run.settings.dependencies_path, outcomes)
@@ -136,13 +142,13 @@ def _add_results(writer: RunWriter, plan_run: PlanRun, untested: list[Untested])
     writer.run.experiments = findings.experiments
     writer.run.matrix = findings.with_measurements(plan_run.estimates.matrix)
     earlier, writer.run.plan = writer.run.plan or PlanResult(), planned
+    # Delete the test of a weakness that is no longer listed, because another weakness has explained it since.
     for test_file in {old.test_file for old in earlier.weaknesses} - {
         current.test_file for current in planned.weaknesses
     }:
-        Path(plan_run.settings.run_directory, test_file).unlink(missing_ok=True)  # another weakness has explained it
-    for weakness in sorted(
-        planned.weaknesses, key=lambda candidate: not candidate.accepted_by
-    ):  # they may share a file
+        Path(plan_run.settings.run_directory, test_file).unlink(missing_ok=True)
+    # Weaknesses may share a file. Write the accepted ones first, so that the test of one that must be fixed remains.
+    for weakness in sorted(planned.weaknesses, key=lambda candidate: not candidate.accepted_by):
         file = Path(plan_run.settings.run_directory, weakness.test_file)
         private_files.make_directory(file.parent)
         private_files.write(file, weakness.test.encode())
@@ -150,6 +156,7 @@ def _add_results(writer: RunWriter, plan_run: PlanRun, untested: list[Untested])
 
 
 def _conclude(plan_run: PlanRun, writer: RunWriter, code: int, reason: str) -> int:
+    """Finish the run and its reports, print the summary with the next steps, and return `code`."""
     findings, settings = plan_run.findings, plan_run.settings
     with exit_on_error(OSError, hint=WRITE_HINT):
         writer.finish(model.State.INTERRUPTED if code == EXIT_INTERRUPTED else model.State.FINISHED, code)
@@ -194,6 +201,7 @@ def exit_status(
     failures += [
         _failure(result) for result in results if result.verdict is FAIL and not prove_text.has_weakness(result)
     ]
+    # `omission` is the first reason why the run is incomplete. Any such reason prevents a pass.
     omission = untested_reason(planned.untested, named=named) or _no_verdict_reason(planned, results)
     omission = omission or next(iter([*problems, *planned.left_broken]), "") or services.exit_reason(planned.services)
     verdicts = [*(result.verdict for result in results), *(test.verdict for test in planned.tested)]
@@ -215,7 +223,10 @@ def _no_verdict_reason(planned: PlanResult, results: Sequence[Result]) -> str:
 
 
 def untested_reason(untested: Sequence[Untested], *, named: bool) -> str:
-    """Return a phrase on the scenarios whose omission keeps a run from passing; empty if there are none."""
+    """Return a phrase on the scenarios whose omission keeps a run from passing; empty if there are none.
+
+    These were refused or not measured. One that does not apply counts only if the user has `named` the scenarios.
+    """
     counted = {Omission.REFUSED, Omission.NOT_MEASURED, *([Omission.NOT_APPLICABLE] if named else [])}
     columns = dict.fromkeys(test.subject.column for test in untested if test.omission in counted)
     return f"not tested, for the reason given above: {', '.join(columns)}" if columns else ""

@@ -1,4 +1,8 @@
-"""Formats the plan and the summary of `evenkeel prove`."""
+"""Formats the plan and the summary of `evenkeel prove`.
+
+A *subject* is one test: a scenario for one service or dependency. One fault can cover several subjects. `prefix` is the
+`NAMESPACE/` that is left out of names, and is empty if there are several namespaces.
+"""
 
 from __future__ import annotations
 

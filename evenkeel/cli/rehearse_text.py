@@ -64,7 +64,10 @@ def _result_lines(result: Result, rehearsal: Rehearsal) -> Iterator[str]:
 
 
 def _outcomes(result: Result, rehearsal: Rehearsal) -> Mapping[str, RehearsedImpact]:
-    """Return the outcomes of the Services, and of the workloads that no row of a Service covers."""
+    """Return the outcomes of the Services, and of the workloads that no row of a Service covers.
+
+    What was excluded from the rehearsal is left out, and so is such a workload if it only loses some pods.
+    """
     served = {
         reference for row in rehearsal.estimate.rows if row.name in result.services for reference in row.workloads
     }

@@ -128,6 +128,7 @@ def run(
 
 
 def _check_for_environment(cluster: str, cluster_args: Sequence[str], *, allowed: bool) -> None:
+    """End the command unless `--environment` comes with kind, no option for an existing cluster, and permission."""
     if cluster != "kind":
         exit_with_error("--environment installs only into a cluster that it creates; add --cluster kind")
     for argument in cluster_args:

@@ -52,7 +52,10 @@ class Progress(SessionWatcher):
             self._write(self._line("…", f"{control.id} {control.title}"))
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        """Print the verdict of a control that measured something. The summary has the others."""
+        """Print the verdict of a control that measured something. The summary has the others.
+
+        It also records skipped tests, and counts the verdicts of the read-only controls for the line on the audit.
+        """
         self._seconds += report.duration
         if report.skipped and self._test and not hasattr(report, "wasxfail"):
             self.skipped_tests.append(self._test)

@@ -44,6 +44,6 @@ def run(suite_args: Sequence[str], layers: Sequence[str], custom_suites: Sequenc
     if code == pytest.ExitCode.INTERNAL_ERROR:
         sys.stderr.write(of_pytest.getvalue())
     recorded = recorder.get_recorder(progress.config) if progress.config is not None else None
-    if recorded is None or recorded.writer.directory is None:  # it was discarded
+    if recorded is None or recorded.writer.directory is None:  # a usage error has stopped the session
         return Session(code, progress, None)
     return Session(code, progress, recorded.writer)

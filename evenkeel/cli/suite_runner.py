@@ -84,7 +84,12 @@ class AuditResult:
 
     @property
     def matters(self) -> bool:
-        """Whether the exit code and the errors are those of the command: the environment gates, or the audit broke."""
+        """Whether this audit counts for the command's exit code and error messages.
+
+        It does if its environment gates, which means that its failures fail the command. For a report-only environment,
+        it does only if the audit itself broke: it was rejected or interrupted, crashed, or has an error other than
+        unreadable input (`run.problems`).
+        """
         if self.run is None or self.run.cluster.gates or self.exit_code in (EXIT_INTERRUPTED, EXIT_INTERNAL_ERROR):
             return True
         return not set(self.errors) <= set(self.run.problems)

@@ -41,6 +41,7 @@ def upload_runs(store_url: str, base: Path) -> None:
 
 
 def _pending_runs(store_url: str, base: Path) -> Iterator[Path]:
+    """Yield the directory of each ended or abandoned run that was not uploaded to this store in its present version."""
     for folder, subfolders, names in os.walk(base):  # skips symlinks such as `latest`
         subfolders.sort()
         directory = Path(folder)

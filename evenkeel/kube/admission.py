@@ -39,7 +39,9 @@ def dry_run_pod(rest: Rest, namespace: str, manifest: Mapping[str, Any]) -> Pod:
 def dry_run(rest: Rest, namespace: str, manifest: Mapping[str, Any]) -> Mapping[str, Any]:
     """Return a Pod, ConfigMap or Secret as admission would store it. Nothing is created.
 
-    For a namespace that does not exist yet, the object is tried in `default`, which shows the cluster-wide rules.
+    A transient rejection is retried. If the namespace does not exist yet or is terminating, the object is tried in
+    `default`, which shows the cluster-wide rules. If it is rejected there for a reason that concerns only that
+    namespace, such as a quota, `manifest` is returned unchanged.
 
     Raises:
         RestError: The object is rejected, or the request failed.

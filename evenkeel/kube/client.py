@@ -137,7 +137,8 @@ class Client:
             endpoint = self.endpoint(credentials)
             response = self._send(endpoint, method, path, headers, timeout, data)
             if response.status == UNAUTHORIZED:
-                if is_forwarded(path):  # it may be the application's 401: let the API server itself decide
+                if is_forwarded(path):  # the 401 may come from the pod, service or node behind the API server
+                    # If the API server itself rejects the credentials, this request replaces them.
                     self.request("GET", "/api", {}, timeout_s)
                 else:
                     self.login.replace(credentials)
@@ -164,10 +165,11 @@ class Client:
         timeout: urllib3.Timeout,
         data: bytes | None,
     ) -> urllib3.BaseHTTPResponse:
+        """Send a request with the endpoint's credentials, on new connections if the client certificate has changed."""
         pool = self._pool
         if pool.tls != endpoint.tls:  # open connections keep the certificate that they began with
             pool = self._pool = Pool(endpoint)
-        # No caller can change the identity.
+        # Drop the caller's headers that would override the kubeconfig's identity or its `disable-compression`.
         reserved = ("authorization", "impersonate-", *(["accept-encoding"] if self._uncompressed else []))
         allowed = [(name, value) for name, value in headers.items() if not name.lower().startswith(reserved)]
         return pool.send(method, path, [*endpoint.headers, *allowed], timeout, data)

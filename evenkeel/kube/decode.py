@@ -50,7 +50,7 @@ def from_dict(kind: Kind, raw: dict[str, Any]) -> Object:
         obj = msgspec.convert(raw, kind.model)
     except msgspec.ValidationError:
         obj = msgspec.convert(_without_nulls(raw), kind.model)
-    obj.metadata.applied = None  # only a saved snapshot may have it, which is decoded directly
+    obj.metadata.applied = None  # input must not set this; `normalize` derives it from the last-applied annotation
     return normalize(kind, obj)
 
 
@@ -66,7 +66,8 @@ def _without_nulls(value: Any) -> Any:
 def normalize(kind: Kind, obj: Object) -> Object:
     """Fill in the object's kind, API version and namespace, and replace its last-applied annotation by a diff.
 
-    The object is changed in place and returned, without what `drop_internal_fields` removes.
+    The object is changed in place and returned, without what `drop_internal_fields` removes. A namespaced object that
+    names no namespace is put into `default` and marked as `unplaced`.
     """
     obj.kind = kind.name
     drop_internal_fields(obj)
@@ -151,7 +152,7 @@ def decode_each(
             objects.append(normalize(kind, decoder.decode(raw)))
             continue
         except msgspec.ValidationError:
-            pass  # perhaps only a null
+            pass  # the cause may be a null field, which `from_dict` removes below
         data = msgspec.json.decode(raw)
         data.setdefault("kind", kind.name)
         try:

@@ -26,6 +26,7 @@ def owners(managed: Sequence[Entry], field: Sequence[str]) -> set[str]:
     for entry in managed:
         owned = entry.get("fieldsV1")
         for name in field:
+            # A parent that is listed without children is atomic: its manager owns everything in it.
             if owned == {}:
                 enclosing.add(entry.get("manager", ""))
             owned = (owned or {}).get(f"f:{name}")

@@ -34,7 +34,8 @@ def without_logs(text: str) -> str:
     parts = []
     position = 0
     while start := _LOGS_START.search(text, position):
-        if start.start() and text[start.start() - 1] != "\n":  # quoted in a value
+        # A marker in the middle of a line is only part of a JSON value, so keep it.
+        if start.start() and text[start.start() - 1] != "\n":
             parts.append(text[position : start.end()])
             position = start.end()
             continue
@@ -63,7 +64,8 @@ def json_values(text: str) -> Iterator[JsonValue]:
         start = match.start()
         try:
             value, end = decoder.raw_decode(text, start)
-            if _SURROGATE.search(text, start, end):  # half of a pair could not be printed
+            # Reject an unpaired Unicode surrogate, which could not be printed later. Encoding it raises ValueError.
+            if _SURROGATE.search(text, start, end):
                 json.dumps(value, ensure_ascii=False).encode()
         except json.JSONDecodeError:
             raise

@@ -54,5 +54,6 @@ def register_for_manifests(group: str, name: str) -> None:
     """
     if (group, name) not in _BY_API:
         kind = Kind(f"{name.lower()}s", group, creates_pods=True, manifests_only=True)
+        # Calling a `Kind` registers a model class for it, as it does when it is used as a decorator.
         kind(cast(type[CustomResource], msgspec.defstruct(name, [], bases=(CustomResource,))))
         _BY_API[group, name] = _BY_KEY[key(kind)] = kind

@@ -110,14 +110,15 @@ def servers(location: Path, context: str) -> set[str]:
     Raises:
         ClusterError: As for `entries`.
     """
-    meant = [entries(location, context)[1]]
+    clusters = [entries(location, context)[1]]
     configs = [_merge(file) for file in files(location)]
     for config in configs:
         if context in config.contexts:
             name = str(config.contexts[context].get("cluster"))
+            # Use the file's own cluster of that name. If it has none, the cluster of any other file may be meant.
             defining = [config] if name in config.clusters else configs
-            meant += [source.clusters[name] for source in defining if name in source.clusters]
-    return {str(cluster["server"]).rstrip("/") for cluster in meant if "server" in cluster}
+            clusters += [source.clusters[name] for source in defining if name in source.clusters]
+    return {str(cluster["server"]).rstrip("/") for cluster in clusters if "server" in cluster}
 
 
 def flatten(location: Path, context: str | None) -> bytes:
@@ -205,7 +206,8 @@ def _entries_by_name(config: Entry, kind: str, file: Path) -> dict[str, Entry]:
         if name in by_name:
             raise ClusterError(f"kubeconfig {file} defines {kind} {name!r} twice; remove one")
         by_name[name] = _resolve(_non_empty_fields(item.get(kind)), file, name)
-        # A field that is indented too little, such as `as` beside `user`, is reported as unknown if the entry is used.
+        # Keep a field that is indented too little, such as `as` beside `user`, under the invalid name `../as`. It is
+        # then reported as unknown, but only if this entry is used.
         by_name[name] |= {f"../{key}": True for key in item.keys() - {"name", kind}}
     return by_name
 
@@ -224,6 +226,7 @@ def _resolve(entry: Entry, file: Path, name: str) -> Entry:
         plugin = entry["exec"] = _non_empty_fields(entry["exec"])
         if os.sep in str(plugin.get("command")):
             plugin["command"] = str(file.parent / str(plugin["command"]))
+    # `origin` names the file and the user to which refreshed OIDC tokens are written back.
     if "auth-provider" in entry:
         entry["auth-provider"] = {"origin": [str(file), name], **_non_empty_fields(entry["auth-provider"])}
     return entry

@@ -121,6 +121,8 @@ def undone(old: Any, new: Any, now: Any, sets: Collection[FieldPath] = (), path:
     """
     if now == new:
         return old
+    # A value that is missing now was removed by somebody else, and stays removed. There are two exceptions: a set,
+    # which is merged as an empty list, and a mapping from which the change itself removed all fields.
     only_removed = isinstance(new, dict) and all(value is None for value in new.values())
     was_removed_since = now is None and path not in sets and not only_removed
     if old == new or was_removed_since:
@@ -152,24 +154,28 @@ def _undone_by_name(old: dict[Any, Any], new: dict[Any, Any], now: dict[Any, Any
     """
     order = old | now if list(now) == list(new) else now | old
     items = [undone(old.get(name), new.get(name), now.get(name)) for name in order]
-    # An item that one side has added or removed, and the other has changed, can't be split. It stays as it is now.
+    # If one side added or removed an item and the other changed it, the merge leaves a fragment without a name. Such an
+    # item stays as it is now.
     items = [item if not item or "name" in item else now.get(name) for name, item in zip(order, items, strict=True)]
     return list(filter(None, items))
 
 
 def _undone_lines(old: list[str], new: list[str], now: list[str]) -> list[str]:
-    """Merge the way back to `old` with the way on to `now`. If they touch the same lines, the result is `now`."""
+    """Return `now` with the edits from `old` to `new` reverted, or unchanged if later edits touch the same lines.
+
+    Both `old` and `now` are compared with `new`. Each hunk is a range of lines in `new`, with its replacement.
+    """
 
     def hunks(other: list[str]) -> list[tuple[int, int, list[str]]]:
         opcodes = SequenceMatcher(None, new, other).get_opcodes()
         return [(start, end, other[first:last]) for tag, start, end, first, last in opcodes if tag != "equal"]
 
-    ours, theirs = hunks(old), hunks(now)
-    for (start, end, _), (other_start, other_end, _) in product(ours, theirs):
+    reverts, later_edits = hunks(old), hunks(now)
+    for (start, end, _), (other_start, other_end, _) in product(reverts, later_edits):
         if (other_start < end and start < other_end) or other_start <= start == end <= other_end:
             return now
     merged = list(new)
-    for start, end, lines in sorted([*ours, *theirs], reverse=True):
+    for start, end, lines in sorted([*reverts, *later_edits], reverse=True):
         merged[start:end] = lines
     return merged
 

@@ -72,7 +72,8 @@ def use_cluster(cluster: ClusterAccess) -> Iterator[None]:
         else:
             original(self, configuration)
 
-    # The loader gets no credentials: a request that bypassed our connections would be anonymous, never more powerful.
+    # The official client loads a kubeconfig without credentials, so a request that bypasses our connections is
+    # anonymous and can't skip impersonation. Programs such as kubectl get the full one in $KUBECONFIG.
     anonymous_kubeconfig = key_files.store(msgspec.json.encode(kubeconfig.document(name, {"server": client.host}, {})))
     full_kubeconfig = key_files.store(kubeconfig.flatten(cluster.kubeconfig, name))
     with (
@@ -102,6 +103,7 @@ class _PoolManager(urllib3.PoolManager):
 
 
 def _websocket(client: Client, url: str) -> WebSocket:
+    """Open a websocket with the client's credentials. After a 401, refresh them and try once more."""
     from websocket import WebSocketBadStatusException
 
     credentials = client.login.current()

@@ -14,8 +14,8 @@ OWNER_KEYS = ("owner", "team")
 def owner(subject: Any, label: str = "") -> str:
     """Return the owner of an object or workload, or an empty string if none is named.
 
-    The owner is the value of the label or annotation `label`. If that is empty, it is that of one called `owner` or
-    `team`, with any prefix (`a8r.io/owner`).
+    The owner is the value of the label or annotation named `label`. If no `label` is given, the first one named `owner`
+    or `team` is used, with any prefix (`a8r.io/owner`).
     """
     metadata = (getattr(subject, "annotations", None) or {}) | (getattr(subject, "labels", None) or {})
     if label:

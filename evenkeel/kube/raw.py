@@ -56,6 +56,9 @@ def get(
     Retry-After is retried for up to `BUSY_TIMEOUT_S`. That time is counted per client from its last good response, so a
     hundred requests do not each wait in full. `timeout_s` holds the connect and read timeouts in seconds.
 
+    A client whose requests have failed for `UNRESPONSIVE_AFTER_S` is marked `unresponsive`. Until its next good
+    response, it gets short timeouts and no retries of failed connections.
+
     Raises:
         urllib3.exceptions.HTTPError: There is no response.
         ResponseLimitError: The response is too large or too slow.
@@ -108,6 +111,7 @@ def list_pages(
     """
     token = ""
     short_pages = 0
+    # An API server fills every page but the last, so many short pages suggest a list that never ends.
     while short_pages <= MAX_PARTIAL_PAGES.value:
         page_query = {**(query or {}), "limit": PAGE_SIZE, **({"continue": token} if token else {})}
         response = get(client, path, page_query, timeout_s=timeout_s)

@@ -86,7 +86,7 @@ class Rest:
         while True:
             try:
                 response = self.client.request(method, url, headers, (timeout_s, timeout_s), data)
-                # An API server responds so while it fills the cache of a resource, as at the first use of a new CRD.
+                # An API server sends 429 while it fills the cache of a resource, as at the first use of a new CRD.
                 is_busy = method == "GET" and response.status == HTTPStatus.TOO_MANY_REQUESTS
                 if not is_busy or time.monotonic() + FAILOVER_DELAY_S > deadline:
                     break

@@ -27,6 +27,7 @@ def load_images(
     Raises:
         ClusterError: An image cannot be built or imported.
     """
+    # The workload nodes are the workers, or the control-plane nodes in a lab without workers.
     nodes = spec.nodes if include_control_planes else spec.workload_nodes
     boots = [boot for node in nodes if (boot := power.current_boot(node.root))]
     for image in images:

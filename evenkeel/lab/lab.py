@@ -163,6 +163,7 @@ class Lab(Cluster):
         return machine.command_line(self._require_boot(node), argv)
 
     def change_node(self, node: str, fault: str, script: str, rollback_script: str) -> None:
+        """Run `script` on the node, after starting a timer there that runs `rollback_script` if nobody else does."""
         timer.start(self._machine(node), fault, rollback_script)
         self._timers.setdefault(node, set()).add(fault)
         self._machine(node).check_output(script)
@@ -230,6 +231,7 @@ class Lab(Cluster):
         self._link(node, self._require_boot(node)).impair(netem)
 
     def unimpair(self, node: str) -> None:
+        """Remove the impairment of the node's link. If the node is off, remove what it has left on the host."""
         if boot := self._boot(node):
             self._link(node, boot).clear()
         elif last := power.last_boot(self.spec.node(node).root):

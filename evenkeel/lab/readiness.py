@@ -52,7 +52,10 @@ def rounded_now() -> datetime:
 
 
 def nodes_missing(rest: Rest, nodes: Sequence[Node], since: datetime) -> list[str]:
-    """Return the nodes that have not reported Ready since `since`. A restored lab starts with older statuses."""
+    """Return the nodes that have not reported Ready since `since`.
+
+    Earlier reports don't count, because a lab that is restored from a checkpoint starts with the saved statuses.
+    """
     ready = {
         node["metadata"]["name"]
         for node in rest.get("/api/v1/nodes?resourceVersion=0", dict).get("items") or []
@@ -84,7 +87,7 @@ def workload_missing(rest: Rest, path: str) -> list[str]:
 def pods_missing(rest: Rest, namespace: str, selector: str, count: int, since: datetime) -> list[str]:
     """Return a description unless `count` pods have only ready containers that started at or after `since`.
 
-    A restored lab starts with older statuses.
+    Earlier starts don't count, because a lab that is restored from a checkpoint starts with the saved statuses.
     """
     pods = rest.get(f"/api/v1/namespaces/{namespace}/pods?labelSelector={selector}&resourceVersion=0", dict)
 

@@ -39,7 +39,8 @@ def up(lab: LabHome, topology: Topology, artifacts: Artifacts, progress: Progres
     """Start the lab, unless it is already running with this topology.
 
     Leftovers of an earlier lab are removed first. A lab that fails to start is left in place so that its logs can be
-    read, and the next call removes it. `cold` ignores an existing checkpoint.
+    read, and the next call removes it. A new cluster is saved as a checkpoint, from which later starts restore it
+    faster. `cold` ignores an existing checkpoint.
 
     Raises:
         ArtifactError: There is not enough free disk space.
@@ -68,7 +69,8 @@ def up(lab: LabHome, topology: Topology, artifacts: Artifacts, progress: Progres
         else:
             _create_cluster(spec, progress)
         states.save(spec, complete=True)
-        if not checkpoint.is_usable(checkpoint_dir) and not topology.external_etcd:  # it holds only the nodes' disks
+        # A checkpoint holds only the nodes' disks, so it could not restore the machines of an external etcd.
+        if not checkpoint.is_usable(checkpoint_dir) and not topology.external_etcd:
             checkpoint.save(spec, checkpoint_dir)
 
 
@@ -157,6 +159,10 @@ def _create_cluster(spec: LabSpec, progress: Progress) -> None:
 
 
 def _restore_cluster(spec: LabSpec, checkpoint_dir: Path, progress: Progress) -> None:
+    """Boot the cluster from a checkpoint, and return when its nodes and built-in workloads are ready.
+
+    The restored etcd still has the old Ready statuses, so only those reported after `since` count.
+    """
     since = readiness.rounded_now()
     progress(f"restoring and booting {len(spec.nodes)} nodes from a checkpoint")
     fabric.create(spec.nodes)

@@ -88,6 +88,7 @@ class AllureResults:
             _redact_failure(fixture)
 
     def _describe_control(self, result: Any, control: Control, item: pytest.Item) -> None:
+        """Give allure-pytest's `result` the name, description, labels, links and status of the control."""
         described = allure.control_result(self._recorder.run, control)
         result.name = described.name
         result.description = described.description
@@ -96,7 +97,7 @@ class AllureResults:
         result.labels = [*described.labels, *(label for label in result.labels if label.name not in replaced)]
         result.labels.append(Label("subSuite", control.layer))
         result.links += self._source_links(control, item)
-        # A control stays broken, whatever its verdict, if it raised an error or one of its fixtures did.
+        # If the test or a fixture raised an error, keep pytest's status unless the control's verdict is a failure.
         if failed_tests.name_of(item) not in self._recorder.failures or described.status == Status.FAILED:
             result.status = described.status
             result.statusDetails = described.statusDetails

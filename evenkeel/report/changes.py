@@ -38,7 +38,10 @@ class FindingChange(Struct, frozen=True, kw_only=True):
 
 
 def diff_runs(old_run: Run, new_run: Run) -> RunDiff:
-    """Return what became worse or better in `new_run`. Controls that only one run evaluated are ignored."""
+    """Return what became worse or better in `new_run`. Controls that only one run evaluated are ignored.
+
+    `failed` in the result lists the controls that failed in `old_run`, whatever their verdict is now.
+    """
     control_diffs = control_changes(old_run, new_run)
     evaluated_ids = {control.id for control in new_run.controls}
     return RunDiff(
@@ -80,7 +83,11 @@ def _rows(run: Run) -> list[Row]:
 
 
 def _direction(before: Cell, after: Cell) -> Direction | None:
-    """Compare the measurements if only one is over the limit, and otherwise the estimates, if their basis is equal."""
+    """Return whether a cell became worse, better or unknown, or None if it did not change.
+
+    If both runs measured the same failure and only one exceeded the limit, that decides. Otherwise the estimates are
+    compared, whatever their durations, unless only one of them comes from a rehearsal.
+    """
     if _measured_alike(before, after) and before.exceeds_limit != after.exceeds_limit:
         return Direction.WORSE if after.exceeds_limit else Direction.BETTER
     old, new = before.estimate, after.estimate
@@ -88,7 +95,11 @@ def _direction(before: Cell, after: Cell) -> Direction | None:
 
 
 def _measured_alike(before: Cell, after: Cell) -> bool:
-    """Return whether both cells are measurements of the same failure. A fault that follows a leader changes nodes."""
+    """Return whether both cells are measurements of the same failure.
+
+    Faults on different nodes or zones are different failures, as when a fault follows a leader that has moved. Pods are
+    not told apart, because their names change from run to run.
+    """
     if before.measured is None or after.measured is None:
         return False
     return before.worst_case_target == after.worst_case_target or not is_node_or_zone(after.worst_case_target)

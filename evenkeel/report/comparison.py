@@ -116,7 +116,8 @@ def compare(old_run: Run, new_run: Run, names: tuple[str, str] = ("", "")) -> Co
 
 
 def _cell_changes(old_run: Run, new_run: Run) -> Iterator[CellChange]:
-    sides = [{row.name: row for row in run.matrix.rows} if run.matrix else {} for run in (old_run, new_run)]
+    """Yield each changed cell with its text in both runs. A change of a whole service reads "up" or "down"."""
+    rows_per_run = [{row.name: row for row in run.matrix.rows} if run.matrix else {} for run in (old_run, new_run)]
     for change in changes.matrix_changes(old_run, new_run):
         before, after = (
             matrix.format_cell(matrix.cells(row, [change.scenario])[0])
@@ -124,7 +125,7 @@ def _cell_changes(old_run: Run, new_run: Run) -> Iterator[CellChange]:
             else "down"
             if row.down_reason
             else "up"
-            for row in (side[change.service] for side in sides)
+            for row in (rows_by_name[change.service] for rows_by_name in rows_per_run)
         )
         yield CellChange(service=change.service, scenario=change.scenario, worse=change.worse, values=(before, after))
 
@@ -169,7 +170,11 @@ def _compare_fault(pair: Pair, runs: tuple[Run, Run]) -> FaultComparison:
 
 
 def timings(experiment: Experiment, run: Run) -> dict[tuple[str, str], Timing]:
-    """Return all durations of an experiment, keyed by kind and by a label that is stable across runs."""
+    """Return all durations of an experiment, keyed by kind and by a label that is stable across runs.
+
+    The kind is "outage" for a probed target that has a limit, "time" for a timed check, and "step" for an event of the
+    recovery.
+    """
     if experiment.injected is None:
         return {}
     by_key = {

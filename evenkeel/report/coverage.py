@@ -42,7 +42,10 @@ def describe_coverage(runs: Sequence[Run]) -> str:
 
 
 def describe_declaration(runs: Sequence[Run]) -> str:
-    """Say whether the environments were only discovered, and which files belong to none; empty for a cluster."""
+    """Say whether the environments were guessed instead of declared, and which files were not audited.
+
+    The result is empty for a cluster.
+    """
     cluster = runs[0].cluster
     outside = one_line(join_truncated(cluster.outside))
     if cluster.declared:

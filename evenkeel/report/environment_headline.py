@@ -2,6 +2,8 @@
 
 The sentences claim only what the repository shows. They therefore never count environments, nor add up the services of
 several runs. Each sentence names the runs that it is about, and the sources that they were rendered from.
+
+There is one run for each environment. A run gates if its failures fail the audit.
 """
 
 from __future__ import annotations
@@ -61,9 +63,10 @@ def has_claim(run: Run, runs: Sequence[Run]) -> bool:
 
 
 def _claims(gating: Sequence[Run]) -> dict[str, list[Run]]:
-    """Return the first claims, each with the runs that it holds for.
+    """Return at most `MAX_CLAIMS` different sentences from `_claim`, each with the runs that it describes.
 
-    The first run has one also if it could not be evaluated: a claim about another would be taken for one about it.
+    Runs without an evaluated service are left out, except for the first run. Otherwise, readers would take a sentence
+    about another run for one about the first.
     """
     claims: dict[str, list[Run]] = defaultdict(list)
     for run in (*gating[:1], *filter(environments.has_evaluated_services, gating[1:])):
@@ -88,6 +91,7 @@ def _remark(title: str, runs: Sequence[Run]) -> str:
 
 
 def _describe_risks(runs: Sequence[Run]) -> str:
+    """Return a sentence that counts the runs by their worst risk, as in "Of these, 2 can block maintenance"."""
     risks = Counter(map(_risk, runs))
     present = [risk for risk in _PREDICATES if risks[risk]]
     if not present:

@@ -1,6 +1,7 @@
 """Builds the list of what to fix first from the remedies of the failing cells of the failure matrix.
 
-The remedies are ranked by how much they would reduce the outages of entry points.
+The remedies are ranked by how much they would reduce the outages of entry points, which are the services that clients
+outside the cluster reach. A cell fails if it exceeds its limit and no waiver covers it.
 """
 
 from __future__ import annotations
@@ -73,21 +74,21 @@ class Fix:
         estimates = [failing.cell.fix for failing in self.cells if failing.cell.fix is not None]
         if not estimates:
             return ""
-        others = [
+        other_remedies = [
             _summary(cause.remedy)
             for estimate in estimates
             for cause in estimate.changes
             if cause.remedy != self.remedy
         ]
         effect = f"{self.cleared:,} of {count(len(estimates), 'failing cell')}"
-        cleared = {failing.cell.scenario for failing in self.cells if is_cleared(failing.cell)}
-        if cleared:
-            effect += f" ({', '.join(scenario.label for scenario in Scenario if scenario in cleared)})"
+        cleared_scenarios = {failing.cell.scenario for failing in self.cells if is_cleared(failing.cell)}
+        if cleared_scenarios:
+            effect += f" ({', '.join(scenario.label for scenario in Scenario if scenario in cleared_scenarios)})"
         if untried := len(self.cells) - len(estimates):
             effect += f"; {untried:,} more not estimated"
-        if not others:
+        if not other_remedies:
             return f"Estimated to clear {effect}."
-        return f"Also {'; '.join(dict.fromkeys(others))}. Together, estimated to clear {effect}."
+        return f"Also {'; '.join(dict.fromkeys(other_remedies))}. Together, estimated to clear {effect}."
 
     def __str__(self) -> str:
         saved = [f"protects {count(len(self.entry_points), 'entry point')}"] if self.entry_points else []
@@ -138,16 +139,20 @@ def reporting_controls(cause: Cause, objects: Mapping[str, set[str]]) -> list[st
 def fixable_rows(run: Run, rows: Sequence[Row]) -> Sequence[Row]:
     """Return the rows to propose fixes for.
 
-    A planned run is about the application. So it leaves out shared rows, and the cells that have their root causes.
+    A run with a plan, which comes from `evenkeel prove`, is about the application. So it leaves out the rows of shared
+    components such as DNS. It also leaves out the cells that have the same root cause as one of those rows, unless that
+    cause is one of the application's own workloads.
     """
     if run.plan is None:
         return rows
-    shared = {cause.object for row in rows if row.shared for cell in row.cells for cause in cell.causes[:1]}
-    own = [row for row in rows if not row.shared]
-    shared -= {workload for row in own for workload in row.workloads}
+    shared_causes = {cause.object for row in rows if row.shared for cell in row.cells for cause in cell.causes[:1]}
+    application_rows = [row for row in rows if not row.shared]
+    shared_causes -= {workload for row in application_rows for workload in row.workloads}
     return [
-        replace(row, cells=[cell for cell in row.cells if not cell.causes or cell.causes[0].object not in shared])
-        for row in own
+        replace(
+            row, cells=[cell for cell in row.cells if not cell.causes or cell.causes[0].object not in shared_causes]
+        )
+        for row in application_rows
     ]
 
 
@@ -168,6 +173,7 @@ def rank_fixes(rows: Sequence[Row], controls: Iterable[Control]) -> list[Fix]:
     for row in rows:
         for cell in row.cells:
             if remedy := remedy_of(cell):
+                # A blocked drain or rollout fails no request, so it affects no entry point.
                 by_remedy[remedy].append(FailingCell(cell, set() if cell.blocked else entry_points[row.name]))
     fixes = []
     for remedy in sorted(by_remedy):
@@ -199,6 +205,8 @@ def _entry_points_by_service(rows: Sequence[Row]) -> defaultdict[str, set[str]]:
     }
     entry_points: defaultdict[str, set[str]] = defaultdict(set)
     for entry_point in (row.name for row in rows if row.entry_point):
+        # Only requests from outside need an `external_only` dependency, such as an ingress controller. So it counts for
+        # the entry point's own row, but not further down the chain.
         pending = [entry_point, *(needed.service for needed in dependencies[entry_point] if needed.external_only)]
         while pending:
             name = pending.pop()

@@ -131,6 +131,10 @@ def _harmful_targets(rows: Sequence[Row], scenario: Scenario) -> list[str]:
 
 
 def _box(name: str, row: Row | None, dependents: int, targets: Mapping[Scenario, Sequence[str]]) -> Box:
+    """Return the box of a service, with its appearance in each scenario. `row` is None if it was not audited.
+
+    `dependents` is 0 unless the box shows how many services need it, instead of its namespace.
+    """
     namespace, _, label = name.rpartition("/")
     if row is None:
         return Box(name, _shorten(label), "not audited", entry_point=False, impacts="{}")
@@ -144,7 +148,11 @@ def _box(name: str, row: Row | None, dependents: int, targets: Mapping[Scenario,
 
 
 def _appearances(cell: Cell, targets: Sequence[str]) -> dict[str, Appearance]:
-    """Return the appearance for the `worst` case, for each affecting target by its index, and for the `others`."""
+    """Return how a service's box looks in one scenario, for each choice among `targets`, the nodes or zones.
+
+    The key "worst" is for the worst case. A target that is known to affect the service has its index as its key, and
+    "others" is for all remaining targets.
+    """
     worst = _appearance(cell)
     if not targets:
         return {"worst": worst}

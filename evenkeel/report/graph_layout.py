@@ -90,6 +90,11 @@ def _components(names: Sequence[str], links: Sequence[Link]) -> list[list[str]]:
 
 
 def _add_component(layout: Layout, names: Sequence[str], links: Sequence[Link]) -> None:
+    """Add the boxes and paths of one connected component below what `layout` already has.
+
+    A slot is a box or, if it has a `style`, a lane in which a link crosses a column. The slots of each column are
+    spread evenly over the height of the tallest column.
+    """
     column_of = _assign_columns(names, links)
     routes = {link: _route(link, column_of) for link in links}
     columns = _order_columns([_Slot(column_of[name], name) for name in names], list(routes.values()))
@@ -123,6 +128,7 @@ def _assign_columns(names: Sequence[str], links: Sequence[Link]) -> dict[str, in
 
     for name in names:
         visit(name)
+    # Reversing the order in which a depth-first search finishes sorts the boxes topologically, apart from cycles.
     position = {name: number for number, name in enumerate(reversed(finished))}
     pairs = [sorted((link.source, link.target), key=position.__getitem__) for link in links]
     column_of = dict.fromkeys(names, 0)
@@ -132,6 +138,7 @@ def _assign_columns(names: Sequence[str], links: Sequence[Link]) -> dict[str, in
 
 
 def _route(link: Link, column_of: dict[str, int]) -> list[_Slot]:
+    """Return the slots that a link passes: its source, a lane in each column in between, and its target."""
     first = column_of[link.source]
     last = column_of[link.target]
     step = 1 if last > first else -1
@@ -156,6 +163,10 @@ def _order_columns(boxes: Sequence[_Slot], routes: Sequence[Sequence[_Slot]]) ->
 
 
 def _sort_by_neighbours(free: list[_Slot], fixed: Sequence[_Slot], neighbours: dict[_Slot, list[_Slot]]) -> None:
+    """Sort the column `free` by the mean position of each slot's neighbours in the column `fixed`.
+
+    Positions run from 0 to 1, so that columns of different lengths compare. A slot without neighbours keeps its own.
+    """
     position = {slot: (number + 0.5) / len(fixed) for number, slot in enumerate(fixed)}
     wanted = {}
     for number, slot in enumerate(free):

@@ -1,4 +1,9 @@
-"""Formats the failure matrix: its cells and its headline."""
+"""Formats the failure matrix: its cells and its headline.
+
+A row is a service, unless it is `shared`, like DNS and the API, or a `gap`, which is input that was not evaluated. A
+cell `fails`, or is a violation, if it exceeds its limit and no waiver covers it. It is `possible` if its impact is not
+certain, and `blocked` if a drain or rollout can't finish although the service keeps serving.
+"""
 
 from __future__ import annotations
 
@@ -145,7 +150,8 @@ def basis_summary(rows: Iterable[Row]) -> str:
 def run_headline(run: Run) -> str:
     """Return the headline of the run's failure matrix. A reassuring one also says why the run does not pass.
 
-    That of a planned run is about its weaknesses, because the estimates are no part of its verdict.
+    A run with a plan, which comes from `evenkeel prove`, gets a headline about its weaknesses instead, because the
+    estimates are no part of its verdict.
     """
     if run.plan is not None:
         return weaknesses.headline(run)
@@ -160,7 +166,9 @@ def _run_headline(run: Run) -> str:
     """
     if run.matrix is None:
         return ""
-    has_failed = run.summary.verdict is Verdict.FAIL  # then announcing an outage cannot contradict the verdict
+    has_failed = run.summary.verdict is Verdict.FAIL
+    # A matrix that is not `evaluated` did not count for the verdict, and its headline announces no outage. If the run
+    # has failed anyway, announcing one cannot contradict the verdict.
     text = headline(replace(run.matrix, evaluated=True) if has_failed else run.matrix)
     rows = run.matrix.rows
     is_reassuring = text and rows and not violation_count(run.matrix) and not any(row.gap for row in rows)
@@ -387,7 +395,10 @@ def _services_phrase(count: int, total: int, noun: str = "service") -> str:
 
 
 def what_if_changes(matrix: Matrix) -> list[str]:
-    """Return one line for each cell that the what-if change would alter."""
+    """Return one line for each cell that the hypothetical change of `evenkeel audit --if` would alter.
+
+    A service that would appear, go down or recover gets a single line. If there is no estimate, the only line says why.
+    """
     if matrix.what_if is None:
         return []
     if matrix.what_if.reason:

@@ -44,6 +44,7 @@ def chains(rows: Sequence[Row], prefix: str = "", limit: int | None = MAX_NOTES)
                 by_root.setdefault(cell.chain[-1], []).append((row, cell))
     lines = []
     for cells in sorted(by_root.values(), key=len, reverse=True):
+        # The example is the longest chain, preferably from a service that clients outside the cluster reach.
         row, cell = max(cells, key=lambda pair: (pair[0].entry_point, len(pair[1].chain)))
         scenarios = _scenario_labels([pair for pair in cells if pair[0] is row])
         others = len({row.name for row, _ in cells}) - 1
@@ -69,8 +70,9 @@ def causes(rows: Sequence[Row], prefix: str = "") -> list[str]:
 def unknown_reasons(
     rows: Sequence[Row], prefix: str = "", limit: int | None = MAX_NOTES, *, show_all: bool = False
 ) -> list[str]:
-    """Return one line for each reason why cells are `?`. An audit of one namespace states its limits elsewhere.
+    """Return one line for each reason why cells are `?`.
 
+    Input that was not evaluated and cells that need cluster-wide rights are left out, because they have other notes.
     Unless `show_all` is set, long reasons are shortened, and only the `limit` most frequent ones are returned.
     """
     by_reason: dict[str, Cells] = {}

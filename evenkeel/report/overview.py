@@ -110,6 +110,7 @@ class Overview:
 
     def test_command(self, row: Row, cell: Cell) -> str:
         """Return the command that causes and measures the cell's scenario; empty if there is none."""
+        # Nothing can be tested without a fault for the scenario, and a kind of probe that measures the service.
         if not cell.fault or not row.probed_as:
             return ""
         cluster = self.run.cluster

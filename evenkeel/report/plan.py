@@ -101,7 +101,10 @@ def describe_action(kind: Scenario | Stage, targets: Iterable[str], prefix: str 
 
 
 def describe_fault(subject: Subject) -> str:
-    """Return what is done to test a subject."""
+    """Return what is done to test a subject, such as "roll out cart" or "the failure of a node".
+
+    A subject is one scenario or further fault for a service, or for its calls to one dependency.
+    """
     if subject.kind in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES):
         return describe_action(subject.kind, [f"{subject.service}={subject.dependency}"])
     if subject.scenario is None or subject.scenario.traits.hits_one_workload:
@@ -138,14 +141,15 @@ def untested_lines(untested: Iterable[Untested], prefix: str = "") -> list[str]:
 
 
 def _describe_subjects(subjects: Iterable[Subject], prefix: str = "") -> str:
-    """Return a text such as "pod, rollout (cart, web); silent (web -> db)"."""
-    kinds: dict[str, dict[str, None]] = defaultdict(dict)
+    """Group the services and calls that have the same faults, as in "pod, rollout (cart, web); silent (web -> db)"."""
+    faults_by_name: dict[str, dict[str, None]] = defaultdict(dict)
     for subject in subjects:
-        ends = [name.removeprefix(prefix) for name in (subject.service, subject.dependency) if name]
-        kinds[" -> ".join(ends)][subject.stage or subject.column] = None
-    names = defaultdict(list)
-    for name, of_name in kinds.items():
-        names[", ".join(sorted(of_name))].append(name)
+        caller_and_dependency = [name.removeprefix(prefix) for name in (subject.service, subject.dependency) if name]
+        faults_by_name[" -> ".join(caller_and_dependency)][subject.stage or subject.column] = None
+    names_by_faults = defaultdict(list)
+    for name, faults in faults_by_name.items():
+        names_by_faults[", ".join(sorted(faults))].append(name)
     return "; ".join(
-        f"{kind} ({join_truncated(sorted(subject_names), MAX_NAMES)})" for kind, subject_names in names.items()
+        f"{fault_list} ({join_truncated(sorted(subject_names), MAX_NAMES)})"
+        for fault_list, subject_names in names_by_faults.items()
     )

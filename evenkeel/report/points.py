@@ -1,4 +1,7 @@
-"""Extracts the results that are tracked across runs: matrix cells, faults, recovery times, controls and findings."""
+"""Extracts the results that are tracked across runs: matrix cells, faults, recovery times, controls and findings.
+
+Each of these is a subject, and its result in one run is a point.
+"""
 
 from __future__ import annotations
 
@@ -81,9 +84,11 @@ def merge(runs: Iterable[Sequence[SubjectResult]]) -> list[SubjectResult]:
 
 
 def _matrix_points(run: Run) -> Iterator[SubjectResult]:
+    """Yield a point for each cell, and one for each service that says whether it is down now."""
     if run.matrix is None:
         return
-    violation = Verdict.FAIL if run.matrix.evaluated else Verdict.UNKNOWN  # only what failed the run fails here
+    # If the matrix did not count for the run's verdict, an outage over the limit is no failure here either.
+    violation = Verdict.FAIL if run.matrix.evaluated else Verdict.UNKNOWN
     for row in run.matrix.rows:
         down = violation if row.down_reason else Verdict.PASS
         yield SubjectResult(
@@ -112,6 +117,10 @@ def fault_name(experiment: Experiment) -> str:
 
 
 def _fault_points(run: Run) -> Iterator[SubjectResult]:
+    """Yield the verdict of each experiment, and then the mean of each outage and recovery time of each fault.
+
+    The times always have the verdict `pass`, because the history judges them by their trend.
+    """
     times: dict[TrackedSubject, list[float]] = defaultdict(list)
     limits_s: dict[TrackedSubject, float | None] = {}
     for experiment in run.experiments:

@@ -194,7 +194,10 @@ class Recorder:
         self.failures.setdefault(failure.id, failure)
 
     def _fails_by_verdict(self, report: pytest.TestReport) -> bool:
-        """Return whether the test failed only to pass on the verdict of its control."""
+        """Return whether the test failed only because of its control's verdict, and not because of an error.
+
+        That verdict is `fail`, or in a strict run `unknown` if the test ended deliberately with `pytest.fail`.
+        """
         verdicts = [
             cast(Any, value).get("verdict") for name, value in report.user_properties if name == CONTROL_PROPERTY
         ]
@@ -221,6 +224,7 @@ class Recorder:
         self._save()
 
     def _add_measurements(self, test: str, properties: Iterable[tuple[str, object]]) -> None:
+        """Record the experiments and load tests of a test. If its control is waived, so are their failures."""
         control = self.controls.get(test)
         waived = control is not None and control.verdict is Verdict.WAIVED
         for name, value in properties:

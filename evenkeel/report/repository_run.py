@@ -71,12 +71,12 @@ def _in_environment(facts: Iterable[_Fact], run: Run) -> list[_Fact]:
 def _combine_control(results: Sequence[tuple[Run, Control]]) -> Control:
     """Return the worst result of one control in the environments that gate, with the findings of all."""
     gating = [control for run, control in results if run.cluster.gates]
-    outside_gate = replace(results[0][1], verdict=Verdict.NOT_APPLICABLE, reason=_NOT_IN_GATE)
+    result_if_none_gates = replace(results[0][1], verdict=Verdict.NOT_APPLICABLE, reason=_NOT_IN_GATE)
     checked: Counter[str] = Counter()
     for control in gating:
         checked.update(control.checked)
     return replace(
-        min(gating, key=lambda control: VERDICTS.index(control.verdict), default=outside_gate),
+        min(gating, key=lambda control: VERDICTS.index(control.verdict), default=result_if_none_gates),
         findings=[finding for run, control in results for finding in _in_environment(control.findings, run)],
         checked=dict(checked),
         duration_s=sum(control.duration_s for _, control in results),

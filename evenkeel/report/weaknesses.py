@@ -1,4 +1,8 @@
-"""Orders the weaknesses of a planned run for its reports, and links them to the failure matrix."""
+"""Orders the weaknesses of a planned run for its reports, and links them to the failure matrix.
+
+A planned run is one of `evenkeel prove`. A weakness that fails no run has `accepted_by`, which names a waiver or the
+baseline (`is_excused`), or says that it is only advice (`is_advice`).
+"""
 
 from __future__ import annotations
 
@@ -66,6 +70,7 @@ class Weaknesses:
         )
 
     def _is_in(self, weakness: Weakness, row: Row, cell: Cell) -> bool:
+        """Return whether the weakness is in the row's own pods, and an experiment with the cell's fault revealed it."""
         if weakness.service != row.name or weakness.dependency or not cell.fault:
             return False
         return any(
@@ -84,6 +89,7 @@ def of_run(run: Run) -> Weaknesses:
     """Return the weaknesses of a run, grouped by status. Weaknesses that do equal harm keep their order."""
     planned = run.plan or PlanResult()
     confirmed = sorted(planned.weaknesses, key=_least_harm)
+    # Advice is left out if the same weakness was also confirmed as more than advice.
     harmful = {found.key for found in confirmed if not found.is_advice}
     return Weaknesses(
         run,

@@ -391,16 +391,20 @@ def outcome(experiment: Experiment) -> str:
 
 
 def deciding_reason(experiment: Experiment) -> str:
-    """Return what decided the verdict: the longest outage, or the experiment's reason if no outage did."""
+    """Return what decided the experiment's verdict, which is normally its worst outage.
+
+    It is the experiment's own reason if a stop condition ended the fault, if the verdict is neither a pass nor a
+    failure, or if the experiment failed although none of its probed targets did.
+    """
     if experiment.stop_reason:
         return experiment.reason
-    has_verdict = experiment.verdict in (Verdict.PASS, Verdict.FAIL)
+    passed_or_failed = experiment.verdict in (Verdict.PASS, Verdict.FAIL)
     failed_otherwise = experiment.verdict is Verdict.FAIL and all(
         t.verdict is not Verdict.FAIL for t in experiment.targets
     )
     return (
         bare_reason(experiment)
-        if experiment.reason and (failed_otherwise or not has_verdict)
+        if experiment.reason and (failed_otherwise or not passed_or_failed)
         else worst_outage(experiment)
     )
 

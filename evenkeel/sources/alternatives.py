@@ -1,7 +1,7 @@
 """Splits a directory of manifests into alternatives that are not applied together.
 
 Files are alternatives if they define the same object, or if they are named after different stages, such as `dev` and
-`prod`.
+`prod`. A `Part` is a set of objects that are applied together.
 """
 
 from __future__ import annotations
@@ -44,7 +44,12 @@ def _stage_of(file: str) -> str:
 
 
 def _labels(files: Iterable[str], conflicts: list[set[str]]) -> dict[str, str]:
-    """Return the alternative of each file that is not shared: the environment in its name, or else the whole name."""
+    """Return the name of the alternative for each file that is not shared by all alternatives.
+
+    Each set in `conflicts` has the files that define the same object. A file belongs to the stage in its name, or to
+    "default" if it conflicts and names none. If that does not separate all conflicting files, each of them becomes an
+    alternative of its own, and all other files are shared.
+    """
     environments = {file: _stage_of(file) for file in files}
     conflicting = set().union(*conflicts)
     by_environment = {file: name or "default" for file, name in environments.items() if name or file in conflicting}
@@ -54,6 +59,7 @@ def _labels(files: Iterable[str], conflicts: list[set[str]]) -> dict[str, str]:
 
 
 def _alternative(part: Part, label: str, labels: Mapping[str, str]) -> Part:
+    """Return `part` without the files that `labels` assigns to an alternative other than `label`."""
     excluded = {file for file, other in labels.items() if other != label}
     documents = [document for document in part.rendered.documents if str(document.location.file) not in excluded]
     return Part(

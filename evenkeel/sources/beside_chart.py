@@ -28,7 +28,10 @@ def manifests(repository: Repository, chart: Path, directory: Path, file_names: 
 
 
 def templates(repository: Repository, chart: Path, directory: Path, file_names: Sequence[str]) -> list[Source]:
-    """Return a source that is a gap for each template in a directory in `chart` that may run pods and is not read."""
+    """Return a source for each template in `directory` that may run pods, but that the chart does not read.
+
+    Rendering such a source always fails, so that the file is reported as not evaluated.
+    """
     files = _unread_objects(repository, chart, directory, file_names)
     return [
         Source(file, "file", _refuse_template)
@@ -57,12 +60,17 @@ def _refuse_template() -> Rendered:
 
 
 def _unread_objects(repository: Repository, chart: Path, directory: Path, file_names: Sequence[str]) -> list[Path]:
+    """Return the files with Kubernetes objects that the chart's templates do not seem to read.
+
+    Templates can read other files only through `.Files`. If they use it, a file counts as read if the templates or the
+    default values mention the first component of its path in the chart.
+    """
     files = (directory / name for name in file_names if name.endswith(FILE_SUFFIXES) and name != "Chart.yaml")
     candidates = [file for file in files if _has_type_fields(_read(repository, file))]
     if not candidates:
         return []
-    own = (chart / "templates").rglob("*") if repository.contains(chart / "templates") else ()
-    template_text = "".join(_read(repository, file) for file in own)
+    template_files = (chart / "templates").rglob("*") if repository.contains(chart / "templates") else ()
+    template_text = "".join(_read(repository, file) for file in template_files)
     if ".Files" not in template_text or _LIBRARY.search(_read(repository, chart / "Chart.yaml")):
         return candidates
     chart_text = template_text + _read(repository, chart / "values.yaml")

@@ -50,6 +50,7 @@ def metadata(contents: Mapping[str, bytes], name: str = "Chart.yaml") -> dict[st
     try:
         text = contents.get(name, b"").decode()
         bounded_yaml.check(text)
+        # Aliases, which begin with `*`, can expand to a huge document, so they are checked before it is loaded.
         if "*" in text and (node := next(yaml.compose_all(text, _TextLoader), None)):
             bounded_yaml.check_aliases(node)
         value = next(yaml.load_all(text, _TextLoader), None)

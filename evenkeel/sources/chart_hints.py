@@ -42,9 +42,10 @@ def pinned_to_one_replica(documents: Mapping[str, Document]) -> frozenset[str]:
 
 
 def _pins_one_replica(document: Document) -> bool:
+    """Return whether the object's template hard-codes `replicas: 1`, or its file calls `fail` for more replicas."""
     text = _template_file(document)
-    template = _own_part(text, document)
-    is_fixed = _FIXED_REPLICA.search(template) and not _TEMPLATED_REPLICAS.search(template)
+    own_template = _own_part(text, document)
+    is_fixed = _FIXED_REPLICA.search(own_template) and not _TEMPLATED_REPLICAS.search(own_template)
     return bool(is_fixed or _REJECTED_REPLICAS.search(text))
 
 

@@ -1,4 +1,7 @@
-"""Recognizes the committed output of `helm template` for a chart that is in the same repository."""
+"""Recognizes the committed output of `helm template` for a chart that is in the same repository.
+
+A part is the objects of one chart, kustomization or directory. It is `plain` if it is a directory of manifests.
+"""
 
 from __future__ import annotations
 
@@ -49,7 +52,7 @@ def _kinds(workloads: Sequence[Object]) -> Counter[str]:
 
 
 def _chart_identity(part: Part) -> tuple[str, str] | None:
-    """Return the name and version of the chart if the part is one with its defaults."""
+    """Return the name and version of the part's chart. Return None unless it is a chart with only default values."""
     options = part.repository.options
     if part.plain or part.label or options.values or options.set_values:
         return None

@@ -45,15 +45,20 @@ def locate(repository: Repository, url: str, name: str, version_constraint: str)
     if not _NAME.fullmatch(name):
         raise SourceError("the name of the chart is not valid; correct it")
     is_bounded = not semver.satisfies(_HIGHEST_VERSION, version_constraint)
-    own = _newest(_vendored(repository, name.rpartition("/")[2]), version_constraint) if is_bounded else None
+    vendored = _newest(_vendored(repository, name.rpartition("/")[2]), version_constraint) if is_bounded else None
     try:
         published = _published(repository, url.rstrip("/"), name, version_constraint)
     except SourceError:
-        if own is None:
+        if vendored is None:
             raise
-        return _as_directory(own)
-    # The cache would hide an edit of the repository's chart, and that chart may be a decoy. Only the user can choose.
-    if own and not repository.options.fetch and _content(repository, own) != _content(Repository(published), published):
+        return _as_directory(vendored)
+    # If the two differ, neither is safe to use: the cached chart would hide an edit of the repository's chart, and the
+    # repository's chart may not be the one that is deployed.
+    if (
+        vendored
+        and not repository.options.fetch
+        and _content(repository, vendored) != _content(Repository(published), published)
+    ):
         raise SourceError(AMBIGUOUS)
     return published
 
@@ -69,6 +74,7 @@ def _content(boundary: Repository, chart: Path) -> tuple[object, ...]:
 
 
 def _published(repository: Repository, url: str, name: str, version_constraint: str) -> Path:
+    """Return the newest cached chart in the range. With `--fetch`, download it unless the exact version is cached."""
     downloads = cache_directory() / key([f"{url}/{name}"])
     cached = [(path.name, path) for path in downloads.glob("[!.]*")]
     if repository.options.fetch:
@@ -86,6 +92,7 @@ def _newest(candidates: Iterable[tuple[str, Path]], constraint: str) -> Path | N
 
 
 def _vendored(repository: Repository, name: str) -> Iterator[tuple[str, Path]]:
+    """Yield the version and path of each chart called `name` in the repository, as a directory or an archive."""
     for path in _chart_paths(repository.root):
         if not repository.contains(path):
             continue
@@ -137,6 +144,7 @@ def _as_directory(chart: Path) -> Path:
 
 @lru_cache(maxsize=1024)  # many releases use one chart, and each download reads the whole index
 def _download(url: str, name: str, constraint: str, downloads: Path) -> Path:
+    """Download a chart with `helm pull`, unpack it into `downloads/VERSION`, and return that directory."""
     if not url.startswith(("http://", "https://", "oci://")):
         raise SourceError("only http, https and oci chart repositories can be fetched; give the repository's URL")
     is_registry = url.startswith("oci://")

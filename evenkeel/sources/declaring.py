@@ -42,13 +42,16 @@ def declare(group: Group, paths: Sequence[Path]) -> DeclaredEnvironment | None:
 
 
 def _releases(parts: Sequence[Part]) -> Iterator[DeclaredSource]:
-    """Yield a release for each values file that nothing applies. Several of one chart are named after their files."""
+    """Yield a declared chart for each part that is a values file which fits one chart, but which nothing applies.
+
+    If other parts use the same chart, the release is named after the values file and its directory.
+    """
     for part in parts:
         if part.chart is not None:
             chart, values = map(part.repository.label, (part.chart, part.path))
-            is_alone = sum(part.chart in (other.chart, other.path) for other in parts) == 1
+            is_only_use_of_chart = sum(part.chart in (other.chart, other.path) for other in parts) == 1
             name = helm_chart.as_release_name(f"{part.path.parent.name}-{part.path.stem}")
-            yield DeclaredSource(chart=chart, values=(values,), release="" if is_alone else name)
+            yield DeclaredSource(chart=chart, values=(values,), release="" if is_only_use_of_chart else name)
 
 
 def _files_of(part: Part) -> set[Path]:

@@ -1,4 +1,8 @@
-"""Describes in a few words what an environment was rendered from, such as "charts with default values"."""
+"""Describes in a few words what an environment was rendered from, such as "charts with default values".
+
+A `Group` is a discovered environment, and each of its parts is one chart, kustomization or directory of manifests.
+Their `label` is the environment that a path or a values file names, such as `prod`.
+"""
 
 from __future__ import annotations
 
@@ -42,8 +46,10 @@ def _namespace_of_another_stage(group: Group) -> str:
     namespaces = sorted({workload.namespace for workload in group.workloads})
     if is_pre_production(group.label):
         return next(iter(group.production_namespaces), "")
-    early = [namespace for namespace in namespaces if is_pre_production(environment_label([stage_word(namespace)]))]
-    return early[0] if 0 < len(early) < len(namespaces) else ""
+    pre_production = [
+        namespace for namespace in namespaces if is_pre_production(environment_label([stage_word(namespace)]))
+    ]
+    return pre_production[0] if 0 < len(pre_production) < len(namespaces) else ""
 
 
 def _describe_sources(group: Group) -> str:

@@ -49,7 +49,11 @@ def names_environment(segments: Sequence[str]) -> bool:
 
 
 def declares_environment(label: str, segments: Sequence[str]) -> bool:
-    """Return whether the label of a path is certainly an environment. `overlays/small` may be only an option."""
+    """Return whether `label`, the name that was guessed from a path, is certainly that of an environment.
+
+    It is if it is directly below a directory such as `clusters`, or is named like a stage. A name such as `small` in
+    `overlays/small` may be only an option.
+    """
     if any(parent in _CERTAIN_PARENTS and name == label for parent, name in pairwise(segments)):
         return not _BASE_NAME.search(label)
     return (is_production(label) or is_pre_production(label)) and not label.endswith((".yaml", ".yml", ".json"))

@@ -135,12 +135,16 @@ def _refuse_link() -> Rendered:
 
 
 def _may_hold_objects(repository: Repository, file: Path, top: Path) -> bool:
-    """Return whether the file may be a manifest. The syntax errors of other YAML and JSON files are of no interest."""
+    """Return whether the file may be a manifest, so that its syntax errors are worth reporting.
+
+    It may if it has a key `apiVersion` or `kind`, or is too large or unreadable to tell. A file with YAML tags for
+    another program, such as CloudFormation's `!Ref`, is excluded.
+    """
     try:
         content = bounded_file.read_regular_file(file, _MAX_SNIFFED_BYTES) if file.is_file() else b""
     except OSError:
         return True
-    # The settings of CI systems often have a key `kind`, and tags or templates that are no valid YAML.
+    # Hidden files need an unindented `apiVersion`, because CI settings often have a key `kind` and are no valid YAML.
     is_hidden = any(name.startswith(".") for name in file.relative_to(top).parts)
     type_field = _OUTER_API_VERSION if is_hidden else _TYPE_FIELD
     if content is not None and not type_field.search(content.replace(b"\0", b"")):  # also in UTF-16
@@ -169,9 +173,10 @@ def _without_used(inventory: Inventory, top: Path) -> Inventory:
 
 
 def _replaces(user: Source, base: Source, top: Path) -> bool:
-    """Return whether `base` is deployed only through `user`.
+    """Return whether `base`, which `user` includes, is deployed only through `user` and needs no audit of its own.
 
-    It is not if staging extends production, or if an example extends what the project ships.
+    That is the usual case. `base` also stands alone if the two include each other, if it is an environment beside
+    `user`, if pre-production extends production, or if an example extends what the project ships.
     """
     base_segments, user_segments = base.path.relative_to(top).parts, user.path.relative_to(top).parts
     if user.path in base.inputs:

@@ -34,7 +34,7 @@ def assign_unknown(target: str) -> str:
 
 
 def unknown_layers(assignments: Iterable[str]) -> Iterator[dict[str, Any]]:
-    """Yield a layer of values for each of the assignments that `assign_unknown` made."""
+    """Yield `{last key: stand-in}` for each `--set-string` that `assign_unknown` made, for `may_decide` to judge."""
     for assignment in assignments:
         target = assignment.rpartition("=")[0]
         if assignment == assign_unknown(target):

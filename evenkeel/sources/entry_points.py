@@ -21,10 +21,11 @@ _WORKLOAD_KINDS = ("Deployment", "StatefulSet", "DaemonSet")
 
 
 def follow_by_stage(entry_point: Group, follow: Callable[[Group], list[Group]]) -> list[Group]:
-    """Return what `follow` makes of the entry point, or of each of its stages if those can't share a cluster.
+    """Return the groups that the entry point installs. `follow` renders what a group's GitOps resources install.
 
-    Applications for `dev` and `prod` that install the same workload "in-cluster" belong to two Argo CD instances.
-    Together, only the first definition would be evaluated.
+    If the result defines a workload twice, only the first definition would be evaluated. The entry point is then split
+    by stage, provided that this removes all duplicates. For example, Applications for `dev` and `prod` that install the
+    same workload "in-cluster" belong to two Argo CD instances. A Flux cluster is never split.
     """
     together = follow(entry_point)
     if entry_point.is_flux_cluster or not any(map(_defines_workload_twice, together)):
@@ -79,7 +80,10 @@ def _defines_workload_twice(group: Group) -> bool:
 
 
 def _splits(group: Group) -> Iterator[list[Group]]:
-    """Yield the group divided by words such as `dev`, and then by whole names such as `aws-dev`."""
+    """Yield up to two ways to divide the group's GitOps resources by stage, each as a list of at least two groups.
+
+    The first goes by the word for the stage, such as `dev`, and the second by the whole name, such as `aws-dev`.
+    """
     names = {id(installer): _staged_name(group, installer) for installer in group.installers}
     by_word = {key: stage_word(name) for key, name in names.items()}
     for stages in (by_word, names) if names != by_word else (names,):
@@ -95,12 +99,20 @@ def _staged_name(group: Group, installer: Document) -> str:
 
 
 def _only_stage(group: Group, label: str, stages: dict[int, str]) -> Group:
+    """Return the group without the GitOps resources of stages other than `label`. `stages` has theirs by `id()`.
+
+    A removed resource is recorded as `skipped` if a declaration of the result would still read it, because a chart or
+    an overlay renders it, or because it shares a file with an object that stays.
+    """
+
     def of_stage(part: Part) -> Part:
         documents = [document for document in part.rendered.documents if stages.get(id(document), "") in ("", label)]
         return replace(part, rendered=Rendered(documents, list(part.rendered.gaps), part.rendered.inputs))
 
-    own = replace(group, label=label, path=".", parts=list(map(of_stage, group.parts)))
-    files = {document.location.file for part in own.parts for document in part.rendered.documents}
-    read = (installer for installer in group.installers if installer.layers or installer.location.file in files)
-    skipped = {installer.reference for installer in read} - {installer.reference for installer in own.installers}
-    return replace(own, skipped=tuple(sorted(skipped)))
+    stage_group = replace(group, label=label, path=".", parts=list(map(of_stage, group.parts)))
+    files = {document.location.file for part in stage_group.parts for document in part.rendered.documents}
+    still_read = (installer for installer in group.installers if installer.layers or installer.location.file in files)
+    skipped = {installer.reference for installer in still_read} - {
+        installer.reference for installer in stage_group.installers
+    }
+    return replace(stage_group, skipped=tuple(sorted(skipped)))

@@ -1,4 +1,8 @@
-"""Returns one snapshot per environment: those that the policy declares, or else those that are discovered."""
+"""Returns one snapshot per environment: those that the policy declares, or else those that are discovered.
+
+During discovery, a part is the objects of one chart, kustomization or directory, and a group is the parts that run in
+one cluster. Each group becomes an environment.
+"""
 
 from __future__ import annotations
 
@@ -71,8 +75,8 @@ def read_environments(
         return select_environments(discover(paths, options), patterns)
     declaration.check_covers(files)
     environments = declared_rendering.render_selected(declaration, within, patterns)
-    is_whole = len(environments) == len(declaration.environments)
-    outside = declared_inputs.outside(declaration.repository, environments) if is_whole else []
+    has_all_environments = len(environments) == len(declaration.environments)
+    outside = declared_inputs.outside(declaration.repository, environments) if has_all_environments else []
     return [dataclasses.replace(environment, outside=outside) for environment in environments]
 
 
@@ -167,6 +171,7 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
     results = [render_repository(repository, inventory, top) for repository, inventory in inventories.items()]
     parts = [split_part for result in results for part in result.parts for split_part in alternatives.split(part)]
     named_paths = [path.resolve() if path.is_dir() else path.parent.resolve() / path.name for path in paths]
+    # Drop what a kustomization lists only in a comment, unless the user named it or it may run pods.
     commented_out = commented_out_paths(parts) - {*named_paths, *directories}
     parts = [part for part in parts if part.path not in commented_out or _may_run_pods(part)]
     if stdin_text is not None:
@@ -177,6 +182,7 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
     )
     groups = [stage for group in (*gitops_groups, *other_groups) for stage in stages.split(group)]
     all_parts = [*parts, *(part for group in (*gitops_groups, *other_groups) for part in group.parts)]
+    # Record which files were really evaluated. Those that only an unrendered Helmfile names were not.
     plain_files = {file for inventory in inventories.values() for file in inventory.files}
     unrendered_helmfiles = [part for part in parts if part.is_unrendered_helmfile]
     unrendered_inputs = frozenset(path for part in unrendered_helmfiles for path in part.rendered.inputs)
@@ -194,10 +200,11 @@ def _render(paths: Sequence[Path], stdin_text: str | None, options: RenderOption
 
 def _group_other_parts(parts: Sequence[Part], top: Path, *, has_flux_cluster: bool) -> list[Group]:
     """Group the parts that no GitOps entry point installs, and add what their own GitOps resources install."""
-    # What Flux leaves out may be proposed as report-only, which must not include what another tool installs.
-    apart = [part for part in parts if part.is_of_another_tool and has_flux_cluster]
-    groups = group_parts([part for part in parts if part not in apart], top, keep_lone_label=has_flux_cluster)
-    groups += group_parts(apart, top)
+    # Beside a Flux cluster, a group that Flux does not install may be proposed as report-only. What another tool, such
+    # as Helmfile or Terraform, installs is deployed all the same, so it gets groups of its own.
+    of_other_tools = [part for part in parts if part.is_of_another_tool and has_flux_cluster]
+    groups = group_parts([part for part in parts if part not in of_other_tools], top, keep_lone_label=has_flux_cluster)
+    groups += group_parts(of_other_tools, top)
     return [followed for group in groups for followed in follow_installers(group)]
 
 

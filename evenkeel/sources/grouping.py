@@ -1,8 +1,8 @@
 """Decides which parts of a repository run in the same cluster.
 
-Parts are put together unless their paths name different environments, or they conflict: they define the same workload
-or Service, or a Service would get pods from both. Evaluating such parts together would count replicas that never run
-side by side.
+A part is the objects of one chart, kustomization or directory. Parts are put together unless their paths name different
+environments, or they conflict: they define the same workload or Service, or a Service would get pods from both.
+Evaluating such parts together would count replicas that never run side by side.
 """
 
 from __future__ import annotations
@@ -167,6 +167,7 @@ def group_parts(parts: Sequence[Part], top: Path, *, keep_lone_label: bool = Fal
         is_chart_default = part.path in charts_deployed_otherwise and not part.label and not part.plain
         template = "" if labels[part] or side else template_directory(segments)
         by_key[_Key(canonical_label(labels[part]), side, part.stray, is_chart_default, template)].append(part)
+    # The parts with none of these signs may be added to a group that has a budget or a Service, but no pods.
     unlabelled = by_key.get(_Key("", "", stray=False, is_chart_default=False, template_directory=""), [])
     groups = []
     for key, same_key in by_key.items():
@@ -181,9 +182,10 @@ def group_parts(parts: Sequence[Part], top: Path, *, keep_lone_label: bool = Fal
 
 
 def _with_workloads(parts: list[Part], unnamed: Sequence[Part], top: Path) -> list[Part]:
-    """Add the unnamed parts to those that only a name sets apart, if these have a budget or the like but no pods.
+    """Return `parts`, with workloads added if they have a budget, an autoscaler or the like, but run no pods.
 
-    They may be applied together, and by itself the budget would not be evaluated at all.
+    By itself, such a budget would not be evaluated at all. The workloads are the first set of `unnamed` parts, whose
+    paths name no environment, that runs pods and does not conflict with `parts`.
     """
     if any(map(_may_run_pods, parts)) or not any(obj.kind in _ATTACHED_KINDS for part in parts for obj in part.objects):
         return parts
@@ -263,6 +265,11 @@ def _nested_rivals(parts: Sequence[Part], conflicting: set[Part]) -> list[Part]:
 
 
 def _find_conflicts(parts: Sequence[Part]) -> set[Part]:
+    """Return the parts that define the same object as another part, or whose pods share a Service with another's.
+
+    Kinds that applications commonly repeat, such as Namespaces and Roles, don't count. Neither do identical copies of a
+    NetworkPolicy, ResourceQuota or LimitRange.
+    """
     if len(parts) < 2:
         return set()
     objects = [(obj, part) for part in parts for obj in part.objects]

@@ -163,7 +163,11 @@ def installed(documents: Iterable[Document]) -> Iterator[Document]:
 
 
 def _has_other_objects_in_crds(chart: subcharts.AssembledChart) -> bool:
-    """Return whether `crds/`, of which Helm installs everything, may hold more than definitions, which are large."""
+    """Return whether a `crds/` directory may hold objects other than CustomResourceDefinitions.
+
+    Helm installs those too, so `crds/` must then be rendered. Otherwise it can be skipped, as the definitions are
+    large.
+    """
     files = (text for name, text in chart.files.items() if "/crds/" in name and name.lower().endswith(FILE_SUFFIXES))
     documents = (piece for text in files for piece, _ in split_documents(text.decode(errors="replace")))
     return any(
@@ -225,7 +229,10 @@ def _explain(stderr: str, release: Release, chart: subcharts.AssembledChart) -> 
 
 
 def _missing_value(message: str, confidential: object) -> str:
-    """Return the key of the value that a template failed to read. In a subchart, the key would lack its prefix."""
+    """Return the key of the value that a template failed to read, or an empty string if it should not be shown.
+
+    It is not shown for a subchart, where it would lack the subchart's prefix, or if redaction would change it.
+    """
     match = _MISSING_VALUE.search(message)
     if match is None or "/charts/" in message:
         return ""
@@ -256,6 +263,7 @@ def _parse(output: str) -> Iterator[tuple[str, Manifest, str]]:
 def _missing_dependency_gaps(
     release: Release, chart: subcharts.AssembledChart, placeholder: Manifest, fallback: Location
 ) -> Iterator[CoverageGap]:
+    """Yield the gap for the missing dependency that `placeholder` stands for. Its name is an index into `missing`."""
     for index, dependency in enumerate(chart.missing):
         if placeholder.get("metadata") == {"name": str(index)}:
             location = Location(dependency.file) if dependency.file else fallback
@@ -266,7 +274,11 @@ def _missing_dependency_gaps(
 def _template_location(
     repository: Repository, chart: subcharts.AssembledChart, source: str, kind: str, occurrence: int
 ) -> Location | None:
-    """Return the start of the document in a template that has this kind, or the template's first line if none does."""
+    """Return where a rendered object starts in its template `source`, or None if that is not in the repository.
+
+    `occurrence` counts the earlier objects of this kind from the same template, and selects among its `kind:` lines. If
+    there is no such line, the result is the template's first line.
+    """
     prefix = max((prefix for prefix in chart.directories if source.startswith(f"{prefix}/templates/")), default="")
     if not prefix:
         return None

@@ -21,7 +21,8 @@ def target_patterns(documents: Iterable[Document]) -> set[str]:
     paths = [path for spec in specs for path in _paths(spec)]
     patterns = {posixpath.normpath(_VARIABLE.sub("*", path).lstrip("/")) for path in paths}
     from_parameters = {_VARIABLE.sub("*", path) for path in paths if _VARIABLE.match(path)}
-    return patterns - from_parameters or patterns  # the paths of a Git generator say more than `{{path}}`
+    # A path such as `{{path}}` becomes `*` and matches everything, so prefer the others, such as a Git generator's.
+    return patterns - from_parameters or patterns
 
 
 def is_targeted(path: str, patterns: Iterable[str]) -> bool:

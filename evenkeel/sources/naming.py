@@ -1,4 +1,7 @@
-"""Gives each environment a name that its owner recognizes, and that is the same in every checkout."""
+"""Gives each environment a name that its owner recognizes, and that is the same in every checkout.
+
+A `Group` is a discovered environment. Its `label` is the environment that its paths suggest, such as `prod`.
+"""
 
 from __future__ import annotations
 
@@ -56,10 +59,11 @@ def name_groups(groups: Sequence[Group], purposes: Sequence[Purpose]) -> list[st
 
 
 def _declared_label(group: Group) -> str:
+    """Return the group's label if it certainly names an environment, as in `clusters/NAME`, or an empty string."""
     label = group.label or environment_label(Path(group.directory).parts)
     paths = (source.relative_to(group.top).parts for source in group.sources if source.is_dir())
-    is_declared = group.is_remote_cluster or any(declares_environment(label, segments) for segments in paths)
-    return label if is_declared and not group.side_directory else ""
+    is_certain = group.is_remote_cluster or any(declares_environment(label, segments) for segments in paths)
+    return label if is_certain and not group.side_directory else ""
 
 
 def _shares_directory(group: Group, directories: Collection[Path]) -> bool:

@@ -46,7 +46,10 @@ def is_this_repository(repository: Repository, url: str, path: str) -> bool:
 
 
 def explain_other_repository(repository: Repository, url: str, path: str, source_name: str) -> str:
-    """Return why `path` at `url` is not read. A checkout without a remote that is named after the URL may be it."""
+    """Return the message for a `path` at `url` that is not read from this checkout.
+
+    If the URL may be this repository and only the path is missing, the message says so. Otherwise it names the source.
+    """
     if is_this_repository(repository, url, ".") and not _exists(repository.root / path.lstrip("/")):
         return f"its path does not exist here; correct it, or audit {source_name} if that is another repository"
     return f"comes from {source_name}, which is not this repository; audit it there"

@@ -129,9 +129,9 @@ def render_sources(repository: Repository, sources: Sequence[Source]) -> list[Pa
 
 
 def _render_source(repository: Repository, source: Source, position: str) -> Part:
-    kind = (
-        "variant" if source.variant and not source.installs_charts else source.kind
-    )  # ten values files of one chart are not ten charts
+    """Render one source into a part, which holds only a gap if that fails. `position` is for the progress display."""
+    # A chart with one of its values files is called a variant, so that ten such files are not reported as ten charts.
+    kind = "variant" if source.variant and not source.installs_charts else source.kind
     name = f"{kind} {repository.label(source.path)}" + (f" ({source.variant})" if source.variant else "")
     repository.options.progress(f"{position}: {name}")
     try:
@@ -150,7 +150,11 @@ def with_installed(
     known_elsewhere: Callable[[], Sequence[Document]] = tuple,
     prerequisites: Callable[[Sequence[Document]], Sequence[Document]] = lambda _: (),
 ) -> dict[str, Part]:
-    """Return the parts and all that their GitOps resources install, as one part per destination. See `reconcile`."""
+    """Return the parts and all that their GitOps resources install, merged into one part for each cluster.
+
+    The keys are the names of the destination clusters. `LOCAL` is the cluster of the given parts, and keeps their gaps
+    and problems. The two callbacks are passed to `reconcile`.
+    """
     first = parts[0]
     documents = [document for part in parts for document in part.rendered.documents]
     by_destination = {LOCAL: Rendered(documents)}

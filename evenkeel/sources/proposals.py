@@ -1,4 +1,7 @@
-"""Proposes which environments of a repository need not gate. Only the policy that the user accepts decides that."""
+"""Proposes which environments of a repository need not gate. Only the policy that the user accepts decides that.
+
+An environment gates if its failures fail the audit. Otherwise it is report-only.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +37,10 @@ def propose_report_only(environments: Sequence[Environment]) -> list[ReportOnlyP
 def leaving_a_service(
     proposals: Sequence[ReportOnlyProposal], evaluated_names: Collection[str]
 ) -> list[ReportOnlyProposal]:
-    """Return the proposals. If they would leave no evaluated service to gate, return only those that have none."""
+    """Return the proposals that can be accepted while an environment with an evaluated service still gates.
+
+    `evaluated_names` are the environments that have such a service. If all of them are proposed, none of them is kept.
+    """
     if set(evaluated_names) - {proposal.name for proposal in proposals}:
         return list(proposals)
     return [proposal for proposal in proposals if proposal.name not in evaluated_names]

@@ -2,6 +2,9 @@
 
 A name such as `dev` or `examples` is not enough evidence, even for a proposal. The repository must also contain the
 deployed environment that this environment is an earlier stage of, is an example of, or was replaced by.
+
+A `Group` is a discovered environment. Its `label` is a name such as `prod`, its `components` are the names of its
+workloads and gaps without such words, and its `side_directory` is a directory such as `examples` that holds it.
 """
 
 from __future__ import annotations
@@ -31,13 +34,17 @@ _REASONS = {
 
 
 def guess_purposes(groups: Sequence[Group]) -> list[Guess]:
-    """Return the likely purpose of each group."""
+    """Return the likely purpose of each group.
+
+    An example gets the most important purpose that any group has if it renders the project's own manifests, and the
+    groups with that purpose render none of them.
+    """
     purposes = _find_purposes(groups)
-    best = min(purposes)
-    deciding = [group for group, purpose in zip(groups, purposes, strict=True) if purpose is best]
-    evaluated_files = {workload.file for group in deciding for workload in group.workloads}
+    most_important = min(purposes)
+    main_groups = [group for group, purpose in zip(groups, purposes, strict=True) if purpose is most_important]
+    evaluated_files = {workload.file for group in main_groups for workload in group.workloads}
     purposes = [
-        best if _is_only_user(group, evaluated_files) else purpose
+        most_important if _is_only_user(group, evaluated_files) else purpose
         for group, purpose in zip(groups, purposes, strict=True)
     ]
     return [Guess(purpose, _reason(group, purpose)) for group, purpose in zip(groups, purposes, strict=True)]
@@ -191,7 +198,10 @@ def _precedes(group: Group, deployed: Sequence[Group]) -> bool:
 
 
 def _is_only_user(group: Group, evaluated_files: set[str]) -> bool:
-    """Return whether a sample renders manifests from outside its directory that are not among `evaluated_files`."""
+    """Return whether the group is an example that deploys the project's own manifests, which nothing else covers.
+
+    Those are its workloads' files outside directories such as `examples`. None of them may be in `evaluated_files`.
+    """
     files = (Path(workload.file) for workload in group.workloads if group.side_directory)
     shipped = {
         str(file)

@@ -47,7 +47,8 @@ def reconcile(
 
     A destination is a cluster. GitOps resources are rendered in rounds, because each may install further ones. One that
     refers to an object that has not been rendered yet is `waiting`, and is tried again after others have made progress.
-    When only waiting resources are left, those that should come first get a `final` attempt, in which they can't wait.
+    When no progress is possible, some waiting resources get a last attempt (`final`). They must then do without the
+    missing object, or become a gap.
 
     `known_elsewhere` returns objects of the repository that a resource may refer to if its cluster lacks them.
     `prerequisites` returns what else a cluster with the given objects must hold, which is then installed too.
@@ -81,7 +82,10 @@ def reconcile(
 
 
 def _first_in_order(waiting: list[Pending]) -> list[Pending]:
-    """Return the resources that stop waiting first, because they may render what the others are waiting for."""
+    """Return the waiting resources that get their last attempt first, because they may render what the others lack.
+
+    HelmReleases come after all other kinds, and a resource comes after those in its `dependsOn`.
+    """
     candidates = [item for item in waiting if item[1].kind != "HelmRelease"] or waiting
     names = {resource.name for _, resource in candidates}
     independent = [
@@ -93,7 +97,10 @@ def _first_in_order(waiting: list[Pending]) -> list[Pending]:
 
 
 def _install(contexts: dict[str, Context], item: Pending) -> list[Rendered] | None:
-    """Render a resource, or return None if it must wait for others."""
+    """Render what a GitOps resource installs. Return None if it lacks an object and can be retried later.
+
+    Any other error becomes a gap. A gap that names no namespaces gets those into which the resource installs.
+    """
     destination, resource = item
     context = contexts[destination]
     context.repository.options.progress(resource.reference)
@@ -156,7 +163,9 @@ class _Clusters:
         return pending
 
     def _check_duplicate(self, destination: str, existing: Document, document: Document) -> None:
-        # Two overlays or two releases make different objects from the same file.
+        """Record a gap if `document` redefines the `existing` object with another spec, from another source."""
+        # The same location is not enough if overlays or Helm values (`layers`) apply: two of those can make different
+        # objects from one file.
         is_same_source = existing.location == document.location and (is_installer(document) or not existing.layers)
         spec, other_spec = existing.content.get("spec"), document.content.get("spec")
         if is_same_source or spec == other_spec:
@@ -167,6 +176,7 @@ class _Clusters:
         self._results[destination].gaps.append(gap(DEFINED_TWICE, ReasonCode.DEFINED_TWICE))
 
     def _may_follow(self, destination: str, resource: Document) -> bool:
+        """Count a GitOps resource, and return whether it is within the limit. One beyond it becomes a gap."""
         self._followed += 1
         if self._followed > MAX_GITOPS_RESOURCES.value:
             reason = str(MAX_GITOPS_RESOURCES.exceeded("the environment has more than"))

@@ -1,4 +1,9 @@
-"""Renders a repository: first the sources that its GitOps resources install, and then all remaining sources."""
+"""Renders a repository: first the sources that its GitOps resources install, and then all remaining sources.
+
+A source is something to render, such as a chart or a kustomization, and a part holds its rendered objects. A group is
+the parts of one environment. A part's `label`, like a source's `variant`, is set if it is rendered for a named
+environment, as with `values-prod.yaml`. One that `installs_charts` is a Helmfile.
+"""
 
 from __future__ import annotations
 
@@ -45,9 +50,8 @@ class RenderedRepository:
 def render_repository(repository: Repository, inventory: Inventory, top: Path) -> RenderedRepository:
     """Render everything in the inventory. `top` is the audited directory, relative to which groups are named.
 
-    A source is something to render, such as a chart or a kustomization, and a part holds its rendered objects. A part
-    whose GitOps resources install other paths is an entry point. Together with all that it installs, it becomes one or
-    more groups (environments) of the result. The parts that nothing installs are returned separately.
+    A part whose GitOps resources install other paths is an entry point. Together with all that it installs, it becomes
+    one or more groups of the result. The parts that nothing installs are returned separately.
 
     Raises:
         LimitError: The manifests exceed a limit.
@@ -61,6 +65,7 @@ def render_repository(repository: Repository, inventory: Inventory, top: Path) -
     targets = _scan_targets(repository, inventory.sources)
     chart_sources = cache(partial(_chart_sources, repository))
     bootstraps = {source for source in targets if _is_own_bootstrap(repository, source, targets[source])}
+    # Each round renders the sources that no remaining one seems to install, and then drops all that they installed.
     while targets:
         sources = _next_sources(repository, targets, bootstraps)
         parts = render_sources(repository, sources)
@@ -95,14 +100,18 @@ def render_repository(repository: Repository, inventory: Inventory, top: Path) -
 
 
 def _chart_of(values_file: Path, parts: Sequence[Part]) -> Path | None:
-    """Return the only chart that the values fit, or else the only one of those in whose directory they are."""
+    """Return the one chart that a values file fits, or None. Charts whose directory holds the file are preferred."""
     fitting = [part.path for part in parts if values_file in part.unapplied_values]
     charts = [chart for chart in fitting if chart in values_file.parents] or fitting
     return charts[0] if len(charts) == 1 else None
 
 
 def _is_own_bootstrap(repository: Repository, source: Source, patterns: set[str]) -> bool:
-    """Return whether `flux bootstrap` made the source a cluster. It stays one if another cluster syncs it too."""
+    """Return whether `flux bootstrap` has set the source up as a cluster that syncs itself.
+
+    The source must hold the bootstrap's sync file, and the path `patterns` that it installs must include its own
+    directory or the parent, other than the root. It then counts as a cluster even if another cluster installs it too.
+    """
     has_sync = any(path.name == BOOTSTRAP_FILE and path.is_relative_to(source.path) for path in source.inputs)
     directories = filter(repository.contains, (source.path, source.path.parent))
     return has_sync and not patterns.isdisjoint(set(map(repository.label, directories)) - {"."})
@@ -111,9 +120,11 @@ def _is_own_bootstrap(repository: Repository, source: Source, patterns: set[str]
 def _follow_outermost(
     entry_points: Iterable[Group], sources: Mapping[Part, Source], chart_sources: _ChartSources, bootstraps: set[Source]
 ) -> list[Group]:
-    """Return the environments of the entry points that no other one installs.
+    """Render what the entry points install, and return the environments of those that no other one installs.
 
-    Their order can't be guessed if they install each other, as they do where Argo CD manages itself.
+    Entry points may install each other, as where Argo CD manages itself, so the outermost is not known in advance. Each
+    is therefore followed unless an earlier one installed it, and replaces the earlier ones that it installs. A cluster
+    among the `bootstraps`, which `flux bootstrap` has set up, is always kept.
     """
 
     def installs(environments: list[Group], entry_point: Group) -> bool:
@@ -129,7 +140,11 @@ def _follow_outermost(
 
 
 def _may_have_unapplied_values(repository: Repository, inventory: Inventory, result: RenderedRepository) -> bool:
-    """Return whether neither the user nor a GitOps resource says how a chart, from here or elsewhere, is installed."""
+    """Return whether unused values files may be meant for a chart, and should therefore be reported as gaps.
+
+    They may if one of the repository's charts was rendered with only its defaults. Without any chart, they may be for a
+    chart from elsewhere, unless GitOps resources define the environments.
+    """
     charts = {source.path for source in inventory.sources if source.kind == helm_chart.KIND}
     if not charts:
         return not result.groups
@@ -265,12 +280,20 @@ def _next_sources(repository: Repository, targets: Mapping[Source, set[str]], bo
 
 
 def _installed_sources(sources: Iterable[Source], installed: set[Path]) -> Sequence[Source]:
-    """Return the sources that need not be rendered by themselves. Each values file of a chart counts separately."""
+    """Return the sources that the `installed` paths cover, and that therefore need not be rendered by themselves.
+
+    For plain manifests and for a variant, all input files must be installed. For any other source, its path must be.
+    """
     return [s for s in sources if (s.inputs <= installed if s.kind == plain.KIND or s.variant else s.path in installed)]
 
 
 def _stays(part: Part, used: set[Path], installed: set[Path]) -> bool:
-    """Return whether a part is evaluated by itself. The search has already left out what is only a base."""
+    """Return whether a part is still evaluated by itself.
+
+    `installed` are the paths that GitOps resources and Helmfiles install, and `used` adds the inputs of other parts. A
+    Helmfile stays unless it is empty, and a variant unless all its inputs are installed. A kustomization stays unless
+    it is installed, because discovery has already dropped mere bases. Anything else stays unless it is used.
+    """
     if part.installs_charts:
         return bool(part.rendered.documents or part.rendered.gaps)
     if part.label:

@@ -40,6 +40,10 @@ def open_repository(path: Path, options: RenderOptions) -> Repository:
 
 
 def _find_root(directory: Path) -> Path:
+    """Return the root of the checkout, or else the directory that holds `directory` and its kustomization's bases.
+
+    Bases are looked for only a few levels up, and never from the root of the file system.
+    """
     if root := work_tree.find_root(directory):
         return root
     if not kustomize.has_kustomization(directory):

@@ -31,7 +31,10 @@ def satisfies(version: str, constraint: str) -> bool:
 
 
 def example(constraint: str) -> str:
-    """Return a version that is in a range, or `0.0.0` if none is found next to the versions that it names."""
+    """Return a version that is in a range, or `0.0.0` if none is found next to the versions that it names.
+
+    For each version in the range, it tries that version, a pre-release of it, a higher patch, and a very high version.
+    """
     for match in re.finditer(_VERSION, constraint[:_MAX_RANGE_LENGTH]):
         lowest = ".".join(map(str, _order(_numbers(match[1]), None)[0]))
         for candidate in (lowest, f"{lowest}-{match[2] or 0}", f"{lowest}1", "9999.0.0"):
@@ -41,7 +44,9 @@ def example(constraint: str) -> str:
 
 
 def _satisfies_all(key: Order, text: str) -> bool:
+    """Return whether a version meets all comparisons in `text`. A pre-release needs a comparison that names one."""
     text = re.sub(r"^(\S+) - (\S+)", r">=\1 <=\2", text)
+    # Anything that is left without the comparisons is invalid syntax.
     if _COMPARISON.sub("", text):
         return False
     comparisons = _COMPARISON.findall(text)

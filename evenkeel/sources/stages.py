@@ -66,13 +66,20 @@ def split(group: Group) -> Iterator[Group]:
 
 
 def _cluster_stage(stages: Sequence[str]) -> str:
-    """Return the stage of a cluster with namespaces of these stages: production if any is, or else that of all."""
+    """Return the one stage, such as `prod`, that describes a cluster whose namespaces have these `stages`.
+
+    If any is production, only those count. The result is empty if they don't agree.
+    """
     deciding = list(filter(is_production, stages)) or stages
     return deciding[0] if len(set(map(canonical_label, deciding))) == 1 else ""
 
 
 def _stage(namespace: str, source_labels: set[str]) -> str:
-    """Return the stage that a namespace's name gives, or else all of its overlays and values files. Production wins."""
+    """Return the stage of a namespace, such as `dev`, or an empty string.
+
+    `source_labels` are the environments that the overlays and values files of its workloads name. Any sign of
+    production wins. Otherwise the namespace's name decides, or else a pre-production label that all workloads share.
+    """
     labels = sorted(source_labels)
     if is_production(namespace):
         return stage_word(namespace) or namespace

@@ -120,6 +120,11 @@ class _Assembler:
             yield ChartFiles(contents, chart.directory / "charts" / entry if chart.directory else None)
 
     def _resolve(self, parent: ChartFiles, dependency: dict[str, str]) -> ChartFiles:
+        """Return the chart of a dependency that is not bundled.
+
+        If it is not found, it is recorded as missing, and a placeholder chart is returned. Helm prints the
+        placeholder's one object only if the dependency is enabled, so a disabled one causes no gap.
+        """
         name, url, constraint = dependency["name"], dependency.get("repository", ""), dependency.get("version", "")
         try:
             if not url.startswith("file://"):

@@ -68,9 +68,10 @@ def withhold_undecidable(rendered: Rendered) -> Rendered:
 
 
 def is_undecidable(document: Document) -> bool:
-    """Return whether an unknown value is in a field that decides availability, or that is not a string.
+    """Return whether an unknown value in the spec decides availability, or keeps the object from being decoded.
 
-    The resources of GitOps controllers never are: what they install is examined instead.
+    The result is false for kinds that run no pods, such as ConfigMaps. It is also false for the resources of GitOps
+    controllers, because what they install is examined instead.
     """
     if document.group.endswith(("fluxcd.io", "helm.cattle.io")) or document.kind.startswith("Application"):
         return False
@@ -118,6 +119,7 @@ def is_descriptive(path: FieldPath) -> bool:
 
 
 def _placeholders(value: Any, path: FieldPath = ()) -> Iterator[tuple[FieldPath, str]]:
+    """Yield each unknown value with the keys that lead to it. An unknown key is treated like an unknown `name`."""
     if isinstance(value, dict):
         for key, item in value.items():
             if is_placeholder(key):

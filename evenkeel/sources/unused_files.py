@@ -77,6 +77,10 @@ def encrypted(repository: Repository, unused_files: Iterable[Path]) -> Iterator[
 
 
 def _hides_workload(repository: Repository, file: Path) -> bool:
+    """Return whether a file is encrypted as a whole, or has encrypted values that may affect availability.
+
+    A manifest whose `apiVersion` and `kind` are readable does not count, because it is evaluated as an object.
+    """
     with suppress(OSError):
         content = bounded_file.read_regular_file(file, unresolved.MAX_ENCRYPTED_BYTES, repository.root) or b""
         if unresolved.is_encrypted_file(content):

@@ -1,4 +1,7 @@
-"""Resolves a test's arguments `on`, `app` and `target` into the object that a fault hits and its application."""
+"""Resolves a test's arguments `on`, `app` and `target` into the object that a fault hits and its application.
+
+`run` is the settings of the pytest run, and `run_names_app` says whether the user chose an application with `--app`.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +31,9 @@ from evenkeel.testing.pod_selector import PodSelector
 def arguments(
     name: str | Fault, run: Settings, *, on: str | PodSelector | None, app: str | None, target: str, run_names_app: bool
 ) -> dict[str, Any]:
-    """Return the settings `on` and `app` for a fault. The test fails if a pod or its owner can't be found.
+    """Return the settings `on` and `app` for a fault. Without `app`, the owners of the named pods are the application.
+
+    The test fails if a pod or its owner can't be found.
 
     Raises:
         ValueError: `on` is malformed, or can't be combined with the fault or with `target`.

@@ -328,9 +328,10 @@ class Chaos:
         __tracebackhide__ = True
         self._before_fault()
         run = preparation.open_run(experiment, settings, fault)
-        # A limit on outages protects the application whether or not the test has a client for it.
-        unjudged = StopProbes if stop_conditions.outage_limit_s(run) else BlockClients
-        clients = Probes(run) if settings.must_survive else unjudged(run)
+        # If the application must survive the fault, its probes decide the verdict. Otherwise it is probed only if a
+        # stop condition limits outages, because that limit must hold even if the test has no client of its own.
+        clients_without_verdict = StopProbes if stop_conditions.outage_limit_s(run) else BlockClients
+        clients = Probes(run) if settings.must_survive else clients_without_verdict(run)
         on_outage = stop_conditions.on_outage(run, partial(outage_over, self._clients, run.times))
         block = Block(run, [stop_conditions.on_watchdog(run), *on_outage], clients)
         statement = entered(
@@ -643,7 +644,9 @@ class Chaos:
         __tracebackhide__ = True
         self._before_fault()
         settings = self._settings
-        if app:  # the variant `probes` measures whether the run's locustfile reaches the application
+        if app:
+            # `_settings_with` drops the run's locustfile for another application. The variant `probes` keeps it,
+            # because it measures whether that traffic reaches the application.
             settings = replace(settings, app=app) if variant == PROBES_VARIANT else self._settings_with(app=app)
         return load_outcome.run(self._request, name, variant, rates, settings)
 
@@ -652,8 +655,8 @@ class Chaos:
         __tracebackhide__ = True
         result = self._run(fault, target, settings)
         if result.verdict != Verdict.PASS:
-            subject = settings.app if isinstance(settings.app, str) else settings.app[0]
-            headline = f"{subject} {_HEADLINES[result.verdict]} {result.name}"
+            application = settings.app if isinstance(settings.app, str) else settings.app[0]
+            headline = f"{application} {_HEADLINES[result.verdict]} {result.name}"
             pytest.fail(f"{headline}\n{result_text(result)}", pytrace=False)
         self._request.node.add_report_section("call", "evenkeel", result_text(result))
         return Outcome(result)
@@ -673,7 +676,10 @@ class Chaos:
         return self._settings.app != OPTIONS["app"].default or is_set(self._request.config, "app")
 
     def _settings_with(self, **arguments: Any) -> Settings:
-        """Return the run's settings, overridden by a test's arguments. Arguments that are None are ignored."""
+        """Return the run's settings, overridden by a test's arguments. Arguments that are None are ignored.
+
+        If the test names another application than the run, the run's URL and traffic don't apply to it.
+        """
         __tracebackhide__ = True
         given = {name: value for name, value in arguments.items() if value is not None}
         settings = self._settings

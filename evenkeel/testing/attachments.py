@@ -1,6 +1,7 @@
 """Reads the Events and pod logs from the time of a block, as attachments for the report.
 
-If something can't be read, the attachment says so. This never fails a test.
+A block is a `with chaos.fault(...)` statement. If something can't be read, the attachment says so. This never fails a
+test.
 """
 
 from __future__ import annotations
@@ -68,6 +69,7 @@ def _events(run: ExperimentRun, start: datetime, end: datetime) -> str:
     context = run.context
     namespaces = {run.victim.namespace, *(app.namespace for app in context.applications)} - {""}
     queries: dict[str, dict[str, str]] = {namespace: {} for namespace in sorted(namespaces)}
+    # Events about nodes are in the namespace `default`. A run that is confined to one namespace does not read them.
     if not context.cluster.confined_to:
         queries.setdefault("default", {"fieldSelector": "involvedObject.kind=Node"})
     found = []

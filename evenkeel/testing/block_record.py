@@ -1,6 +1,7 @@
 """Builds the entry in run.json for a block of a test.
 
-The test's assertions take the place of the policy's limits, so the entry's verdict depends on whether the test passed.
+A block is a `with chaos.fault(...)` statement, and it is *closed* once that statement has ended. The test's assertions
+take the place of the policy's limits, so the entry's verdict depends on whether the test passed.
 """
 
 from __future__ import annotations
@@ -59,6 +60,7 @@ class BlockRecord:
     def verify_recovery(self, faults: Sequence[FaultTimes]) -> str:
         """Check in Prometheus that the cluster recovered after the closed block. Later calls do nothing.
 
+        `faults` has the times of all faults so far, so that the check covers only the time until the next injection.
         Return the reason if the block had passed and now no longer does, and otherwise an empty string.
         """
         if self.closed is None or self._is_verified:
@@ -82,26 +84,30 @@ class BlockRecord:
     def publish(self, item: pytest.Item, clients: Sequence[Client]) -> None:
         """Judge the closed block with the clients' calls and the test's outcome, and attach the entry to `item`.
 
-        A block is a `with chaos.fault(...)` statement, and nothing happens while it is still open. It is judged again
-        only if its history has changed since the last call. The entry is one dict that is updated in place, so pytest's
-        earlier reports see later changes too.
+        Nothing happens while the block is open. It is judged again only if its history (the measurements and the test's
+        outcome) has changed since the last call. The entry is one dict that is updated in place, so pytest's earlier
+        reports see later changes too.
         """
         if self.closed is None:
             return
-        seen = {client: calls for client in clients if (calls := calls_during(client, self.run.times))}
+        calls_by_client = {client: calls for client in clients if (calls := calls_during(client, self.run.times))}
         history = self.block.history
+        # The results for the Services move into `experiment`, where those of the test's probe clients join them.
         history = replace(
             history,
-            experiment=replace(history.experiment, test=self.closed.test, services=_services(self.closed, list(seen))),
+            experiment=replace(
+                history.experiment, test=self.closed.test, services=_services(self.closed, list(calls_by_client))
+            ),
             services=(),
             times=replace(self.run.times),
-            clients=[SavedCalls.of(calls) for calls in seen.values()],
+            clients=[SavedCalls.of(calls) for calls in calls_by_client.values()],
             test=self.outcome or _PENDING,
         )
         if history != self._published:
             self._published = history
             conclusion = judge(history, history.policy)
-            if self.outcome is not None and history.record.injected:  # saving must not delay the test's code
+            # Write the history to disk only once a test has an outcome, so that the writing does not delay its code.
+            if self.outcome is not None and history.record.injected:
                 conclusion = history_file.keep(history, conclusion, self.run.settings.run_directory, self.run.id)
             self._entry.update(msgspec.to_builtins(conclusion.result()))
         self._entry["attachments"] = self.attachments or {}
@@ -112,8 +118,9 @@ class BlockRecord:
 def _services(block: Experiment, clients: Sequence[Client]) -> list[ServiceResult]:
     """Return the result for each Service that was probed during the block.
 
-    If the test also had other clients than probes, no Service is marked as user-facing, because those clients may have
-    done the testing.
+    A result says whether the Service was tested with requests that it really serves. The results of the test's probe
+    clients count only if the fault was proven. An untested Service keeps the run from passing if it is `user_facing`.
+    That flag is cleared if the test also had other clients than probes, because those may have tested the Service.
     """
     probes = [client._service_result() for client in clients if isinstance(client, ProbeClient)]
     probed = best_by_name([*block.services, *probes]) if block.proof.proven else block.services

@@ -35,8 +35,8 @@ def find_object(name: str, run: Settings, app: str | None, run_names_app: bool) 
 def with_applications(settings: Settings, named: NamedObject, *, names_app: bool) -> Settings:
     """Return the settings with the applications that the block of a patch must watch.
 
-    A patched workload is added to them. For any other object, the default application is removed, unless the user has
-    named it or a stop condition needs to probe it.
+    If the patched object (`named`) is a workload, it is added to them. For any other object, the default application is
+    removed, unless the user has named it (`names_app`) or a stop condition needs to probe it.
     """
     if named.workload:
         return replace(settings, app=tuple(dict.fromkeys([*settings.applications, named.workload])))
@@ -47,7 +47,7 @@ def with_applications(settings: Settings, named: NamedObject, *, names_app: bool
 def observing(
     block: Callable[[Experiment, Fault, Settings], AbstractContextManager[FaultBlock]], settings: Settings
 ) -> Iterator[FaultBlock]:
-    """Follow the applications within a block that injects nothing."""
+    """Open a block that injects no fault, and only watches the application's pods while the test changes them."""
     __tracebackhide__ = True
     with closing(ObservedChange()) as fault, block(runner.experiment_of(fault), fault, settings) as change:
         yield change

@@ -1,4 +1,9 @@
-"""The objects that `chaos.client`, `chaos.writes`, `chaos.journey` and `chaos.locust` yield."""
+"""The objects that `chaos.client`, `chaos.writes`, `chaos.journey` and `chaos.locust` yield.
+
+A client makes calls during a `with` statement, its *block*. A *figure* is a number that is computed from those calls.
+A call is *unmeasured* if Evenkeel's own relay to the cluster was slow or broken at the time. The `problem` of a
+history says why the client itself does not work. A client's `_final` history is None until its block has ended.
+"""
 
 from __future__ import annotations
 
@@ -206,7 +211,7 @@ class Client(Figures, ABC):
         return self._measured("succeeding", self._next_outcome)
 
     def _next_outcome(self) -> bool:
-        """Wait until the calls from now on show whether the client succeeds. Raises `NotMeasuredError` otherwise."""
+        """Wait for new calls, and return whether they succeed. Raises `NotMeasuredError` if too few were measured."""
         asked = time.monotonic()
         timeout_s = figures.STEADY_S + SUCCESS_THRESHOLD * self._patience_s
         for _ in attempts(timeout_s, POLL_S):
@@ -221,7 +226,11 @@ class Client(Figures, ABC):
         )
 
     def _history(self, wait: bool) -> CallHistory:
-        """Return the calls up to now. With `wait`, first wait until the calls in flight have ended."""
+        """Return the calls up to now, or the final history if the client has stopped.
+
+        With `wait`, first wait up to `_patience_s` seconds for the calls in flight. The history then still ends at the
+        time at which this method was called.
+        """
         asked = time.monotonic()
         for _ in attempts(self._patience_s, POLL_S):
             if self._final is not None:
@@ -280,6 +289,7 @@ class FunctionClient(Client):
                 return calls[0].start
             if successes := [call for call in calls if not call.error]:
                 return calls[0].start if disturbed else math.nextafter(successes[0].end, NEVER)
+            # Give up once the deadline has passed and every call that began before it has ended.
             if (calls or history.unmeasured) and history.is_complete(deadline):
                 break
             time.sleep(POLL_S)
@@ -329,10 +339,11 @@ class Writes(FunctionClient):
         """Read the stored numbers back, and return the numbers of one `kind`: `LOST` or `DUPLICATED`."""
         if span.history.problem:
             raise NotMeasuredError(span.history.problem)
-        # Use the unfiltered calls. An acknowledgement counts even if the relay was slow, and the number of a write
-        # follows from its position among all calls.
+        # `span` lacks the unmeasured calls, so take all calls from the schedule. An acknowledgement counts even if the
+        # relay was slow, and the number of a write follows from its position among all calls.
         writes = self._schedule.history(self._started).between(-NEVER, span.end if self._fault else NEVER)
         found = read_back.check(writes, self._first, self._read_back, self._schedule.timeout_s)
+        # If every acknowledged write is missing, `read_back` is probably wrong, so "no duplicates" proves nothing.
         if not found[kind] and len(found[LOST]) == sum(not write.error for write in writes):
             raise NotMeasuredError("read_back returns none of the writes; it must return all of them each time")
         return found[kind]
@@ -383,14 +394,18 @@ class Journey(FunctionClient):
         self._journey.burst()
 
     def _lost(self, span: Span) -> int:
-        """Evaluate the checks of the calls up to the end of `span`, and return how many never pass."""
+        """Evaluate the calls' checks, retry those that fail, and return how many never pass.
+
+        For the figures of one fault, the calls that began after the end of `span` are left out.
+        """
         if span.history.problem:
             raise NotMeasuredError(span.history.problem)
-        later = (call.start for call in span.history.calls if self._fault and call.start > span.end)
-        settlement = self._journey.settle(min(later, default=NEVER), self._redelivery_s)
+        later_starts = (call.start for call in span.history.calls if self._fault and call.start > span.end)
+        settlement = self._journey.settle(min(later_starts, default=NEVER), self._redelivery_s)
         self._check_failure = settlement.failure
         if settlement.problem:
             raise NotMeasuredError(settlement.problem)
+        # `accepted` is the number of calls that returned a check.
         if not settlement.accepted:
             raise NotMeasuredError("no call has returned a check; return a function that says whether the work is done")
         return settlement.lost
@@ -419,7 +434,11 @@ class LocustClient(Client):
         self._traffic: UserTraffic | None = None
 
     def _start(self, *, disturbed: bool) -> float:
-        """Launch Locust, wait for its warm-up, and return the monotonic time from which its requests count."""
+        """Launch Locust, and return the monotonic time from which its requests count.
+
+        Normally they count from the end of a warm-up. If a fault is already in effect (`disturbed`), this only waits
+        for the users to start, and all their requests count.
+        """
         __tracebackhide__ = True
         launched = time.monotonic()
         try:
@@ -454,6 +473,7 @@ def running(client: AnyClient, clients: list[Client], faults: Sequence[FaultTime
     """
     __tracebackhide__ = True
     in_effect = [run for run in runs_in_effect() if run.fault.is_injected]
+    # The outage of a transient fault, such as a kill, may already be over, so a client that starts now can miss it.
     if missed := [run.experiment.name for run in in_effect if run.fault.is_transient and not run.recovered]:
         pytest.fail(
             f"client {client.name} starts too late to see the outage of {missed[0]}: put its block around the fault's, "
@@ -467,7 +487,7 @@ def running(client: AnyClient, clients: list[Client], faults: Sequence[FaultTime
         client._final = replace(client._finish(), ended_within=_unfinished_disruption())
     finally:
         try:
-            client._final = client._history(wait=False)
+            client._final = client._history(wait=False)  # unchanged if it was set above
         finally:
             client._stop()
     if client._final.problem:  # a test may rely on the load without reading a figure
@@ -475,7 +495,10 @@ def running(client: AnyClient, clients: list[Client], faults: Sequence[FaultTime
 
 
 def _unfinished_disruption() -> str:
-    """Return the name of a kill, rollout or change that is still under way. It is empty if there is none."""
+    """Return the name of a kill, rollout or change from which the cluster has not recovered yet, or an empty string.
+
+    A client that stops now may miss its outage. Only a fault that is completed at the end of its block has a `finish`.
+    """
     runs = (run for run in runs_in_effect() if run.fault.is_transient or run.fault.finish)
     return next((run.experiment.name for run in runs if not run.recovered), "")
 

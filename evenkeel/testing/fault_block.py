@@ -1,4 +1,8 @@
-"""`FaultBlock`, which `chaos.fault` yields, and the context manager that turns a block's problems into failures."""
+"""`FaultBlock`, which `chaos.fault` yields, and the context manager that turns a block's problems into failures.
+
+A *block* is a `with` statement that keeps a fault in place. A fault is *proven* once it has been seen to take effect.
+The time of a step that has not happened is `NEVER`, which is infinity.
+"""
 
 from __future__ import annotations
 
@@ -120,13 +124,15 @@ class FaultBlock:
         run.experiment = replace(run.experiment, observe_s=(shortest_s, deadline - self.times.injection_finished))
         self._block.wait_for_recovery()
         run.experiment = replace(run.experiment, observe_s=default_limits)
+        # A step of the recovery, such as a Ready replacement, is required if a poller watches for it.
         required_steps = [step for step in recovery_steps(run.fault.observers, run.observed) if step.poller]
-        missing = [step.description for step in required_steps if (step.at or NEVER) > deadline]
-        # If no required step has a recorded time, the recovery is only known to have happened by now.
-        seen = self.times.injection_finished if required_steps else run.clock.now()
-        is_seen_too_late = within_s is not None and seen > deadline
-        if missing or not run.recovered or is_seen_too_late:
-            awaited = "; ".join(missing) or "Kubernetes' reaction, such as a failed probe or a finished rollout"
+        late_steps = [step.description for step in required_steps if (step.at or NEVER) > deadline]
+        # Two more things can exceed `within_s`: the injection itself can end after the deadline, and without required
+        # steps, the recovery is only known to have happened by now.
+        confirmed_at = self.times.injection_finished if required_steps else run.clock.now()
+        is_seen_too_late = within_s is not None and confirmed_at > deadline
+        if late_steps or not run.recovered or is_seen_too_late:
+            awaited = "; ".join(late_steps) or "Kubernetes' reaction, such as a failed probe or a finished rollout"
             pytest.fail(f"no recovery from {self} within {timeout_s:g} s; not seen in time: {awaited}")
 
     def stop(self) -> None:
@@ -147,22 +153,22 @@ def entered(
 ) -> Iterator[FaultBlock]:
     """Run a test's code within `block`, and fail the test unless the fault was proven and has ended without problems.
 
-    A block prepares a fault, injects it if `start` is true, and rolls it back at the end. A fault is proven once it has
-    been seen to take effect. If the test's code raises an exception, that exception is the failure, and the block's own
-    problems are added to it as a note. The context manager `recording` is entered around the block.
+    The block prepares its fault, injects it if `start` is true, and rolls it back at the end. If the test's code raises
+    an exception, that exception is the failure, and the block's own problems are added to it as a note. The context
+    manager `recording` is entered around the block.
     """
     __tracebackhide__ = True
     block.run.has_test_code = True
     try:
         with recording, block.opened():
             block.prepare()
-            block.require_sustainable()
+            block.require_sustainable()  # refuses a fault that could end by itself before the test's code does
             if start:
                 _inject(block)
             yield FaultBlock(block, clients)
             _complete(block, clients)
     except (pytest.skip.Exception, pytest.xfail.Exception):
-        # A skip must not hide what went wrong, such as a rollback that failed.
+        # A skip must not hide a failed rollback or a stop condition (`trigger`). Drop it then, to fail the test below.
         has_gone_wrong = block.run.problems or block.run.trigger or block.conclusion().result().verdict == Verdict.FAIL
         if not has_gone_wrong:
             raise
@@ -175,7 +181,8 @@ def entered(
     if session.exitstatus == pytest.ExitCode.INTERRUPTED:
         # After Ctrl-C, pytest is tearing down a fixture. An exception would keep it from tearing down the others.
         return
-    # The test may read `outcome` next, so the check in Prometheus can't wait until the test has ended.
+    # If the block has probes with limits, the test may read `outcome` next. So check the recovery in Prometheus now,
+    # instead of after the test.
     if block.clients.has_limits:
         block.verify_recovery()
     if block.run.interrupted:
@@ -203,14 +210,14 @@ def _complete(block: Block, clients: Sequence[Client]) -> None:
     is_in_place = run.times.proven < NEVER and run.times.rollback_started == NEVER
     if not is_in_place:
         return
-    if not run.fault.is_transient:
+    if not run.fault.is_transient:  # it disrupts until its rollback
         await_samples(clients, run.times)
     if run.recovered:
         return
-    if run.settings.must_survive:
+    if run.settings.must_survive:  # it has probes
         block.wait_for_recovery()
     elif run.fault.is_gradual:
-        FaultBlock(block).wait_for_recovery()
+        FaultBlock(block).wait_for_recovery()  # this one also fails the test if the recovery does not come in time
 
 
 def _problem(block: Block) -> str:

@@ -1,4 +1,7 @@
-"""Runs one of Evenkeel's load tests for a test, and turns its figures into findings."""
+"""Runs one of Evenkeel's load tests for a test, and turns its figures into findings.
+
+A *figure* is a measured number. Its `budget` is its limit, or None if it has none.
+"""
 
 from __future__ import annotations
 
@@ -96,8 +99,8 @@ class LoadOutcome:
 def run(request: Request, name: str, variant: str, rates: Rates | None, settings: Settings) -> LoadOutcome:
     """Run a load test, record its result for the reports, and return its outcome.
 
-    If a scenario serves several controls, it runs only once, and each of these controls gets its own figures from that
-    run.
+    If a load test serves several controls, it runs only once, and each of these controls gets its own figures from that
+    run. A control records the result as findings. Any other test fails at once unless the load test has passed.
     """
     __tracebackhide__ = True
     control_id = request.node.stash[CONTROL_KEY].id if CONTROL_KEY in request.node.stash else ""
@@ -119,7 +122,7 @@ def _evaluate(result: Load, figures: list[LoadMetric], expect: Expect) -> None:
     """Turn the result of a load test and its `figures` into the findings and notes of a control."""
     if result.verdict == Verdict.NOT_APPLICABLE:
         expect.not_applicable(result.reason)
-    # The control may go on to test other services, so it must not end here.
+    # This variant runs once for each of the user's services. `expect.unknown` would end the control before the others.
     if result.verdict == Verdict.UNKNOWN and result.variant == PROBES_VARIANT:
         expect.uncertain(result.target, result.reason, result.reason_code)
         return

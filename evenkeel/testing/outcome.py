@@ -1,4 +1,8 @@
-"""The objects through which a test reads what Evenkeel's own probes and checks have measured during a fault."""
+"""The objects through which a test reads what Evenkeel's own probes and checks have measured during a fault.
+
+A `Target` is the result of one probe. Its `budget_s` is its outage limit, or None if it has none. A `collector` gathers
+the findings of the running control, and is None in an ordinary test. `not_measured` always raises an exception.
+"""
 
 from __future__ import annotations
 
@@ -51,6 +55,7 @@ class Probes:
         readings = []
         for target in self._targets:
             verdict = Verdict.PASS if target.budget_s is None else target.verdict
+            # If requests still failed when the measurement ended (`cut_short`), the outage has no upper bound.
             seconds = math.inf if target.cut_short else _max_outage_s(target)
             readings.append(Reading(outage_subject(self._experiment, target), verdict, explain(target), seconds))
         return Figure(readings, self._collector)
@@ -65,6 +70,7 @@ class Probes:
             for target in self._targets
             if target.budget_s is not None and not is_accepted(self._collector, outage_subject(result, target))
         )
+        # A lack of CPU on the test machine, or a change by somebody else, may have caused the failures.
         if failed and (disturbance := result.starvation or result.interference):
             not_measured(self._collector, str(self), disturbance)
         return failed

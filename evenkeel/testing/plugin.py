@@ -41,14 +41,16 @@ def chaos(pytestconfig: pytest.Config) -> Iterator[Chaos]:
     except pytest.UsageError as error:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
     provided = chaos_of(pytestconfig, settings)
-    with suppress(pytest.fail.Exception):  # a fixture may be about to create the Services; each test tries again
+    # The relay for the policy's `addresses` fails to start if a fixture has yet to create their Services. It is tried
+    # again before each test.
+    with suppress(pytest.fail.Exception):
         _connect_addresses(pytestconfig)
     yield provided
     runner.clean_up(settings)
 
 
 def chaos_of(config: pytest.Config, settings: Settings) -> Chaos:
-    """Return the run's only `Chaos`, which tests and controls share."""
+    """Return the run's only `Chaos`, which tests and controls share. The first call registers its reporting hooks."""
     from evenkeel.audit.plugin import get_session
     from evenkeel.testing.api import Chaos
     from evenkeel.testing.reporting import Reporting
@@ -168,12 +170,14 @@ def _may_use_addresses(item: pytest.Item) -> bool:
 def pytest_runtest_setup(item: pytest.Item) -> None:
     """Add the fixture `chaos` to a test that has the marker `under_fault` or may use the policy's `addresses`.
 
-    pytest's own implementation of this hook runs afterwards, and sets the fixtures up.
+    pytest's own implementation of this hook runs afterwards, and sets the fixtures up. Without `--allow-disruption`, a
+    test with the marker is only tagged, so that the summary can say that it ran without its fault.
     """
     if _may_use_addresses(item) and isinstance(item, pytest.Function):
         from evenkeel.testing import cluster_setup
 
-        # The other fixtures may need the addresses from their set-up to their teardown.
+        # `chaos` starts the relay behind the addresses. It comes first, so that the other fixtures can use them from
+        # their set-up to their teardown, unless one of those fixtures must first create the cluster.
         others = item.fixturenames
         item.fixturenames = [*others, "chaos"] if cluster_setup.awaits_fixture(item.config) else ["chaos", *others]
     if not marker.marks_of(item):
@@ -214,7 +218,8 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
     """Add a note to a failure if the relay to the Services was slow or interrupted during the test.
 
-    Evenkeel can disregard a client's calls during such a gap, but not the requests that the test sends itself.
+    Evenkeel can disregard a client's calls during such a gap, but not the requests that the test sends itself. So the
+    failed phase of the test is treated as one failed `Call`, and `hides` says whether a gap may explain its failure.
     """
     if call.excinfo is None or _CHAOS_KEY not in item.config.stash:
         return
@@ -228,8 +233,8 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
     """Say how many tests with `under_fault` ran without their fault."""
     reports = [*terminalreporter.stats.get("passed", ()), *terminalreporter.stats.get("failed", ())]
-    if plain := sum(_NO_FAULT_PROPERTY in getattr(report, "user_properties", ()) for report in reports):
-        tests = f"{plain} {'test' if plain == 1 else 'tests'} with {marker.NAME}"
+    if without_fault := sum(_NO_FAULT_PROPERTY in getattr(report, "user_properties", ()) for report in reports):
+        tests = f"{without_fault} {'test' if without_fault == 1 else 'tests'} with {marker.NAME}"
         terminalreporter.write_line(f"No fault was injected for {tests}: {_how_to_permit(config)}", yellow=True)
 
 

@@ -1,4 +1,8 @@
-"""The pytest hooks that connect the blocks of a `Chaos` with the outcomes and reports of the tests."""
+"""The pytest hooks that connect the blocks of a `Chaos` with the outcomes and reports of the tests.
+
+A block is a `with chaos.fault(...)` statement, and each has a `BlockRecord`. The record's `closed` is None while the
+block is open. Its `fixture` names the fixture that opened the block, until that fixture is torn down.
+"""
 
 from __future__ import annotations
 
@@ -47,12 +51,12 @@ class Reporting:
 
     @pytest.hookimpl(wrapper=True)
     def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> Generator[None, object, object]:
-        """Show a fixture's progress, and note which blocks it opens."""
+        """Show a fixture's progress, and store its name in the records of the blocks it opens, until its teardown."""
         __tracebackhide__ = True
-        earlier = len(self._records)
+        earlier_count = len(self._records)
         with self._running():
             value = yield
-        opened = [record for record in self._records[earlier:] if not record.fixture]
+        opened = [record for record in self._records[earlier_count:] if not record.fixture]
 
         def assign(fixture: str) -> None:
             for record in opened:
@@ -81,7 +85,7 @@ class Reporting:
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_teardown(self) -> Generator[None, object, object]:
-        """Fail the teardown of a fixture that has created a block and never entered it."""
+        """Run a teardown, and fail it if a block was never entered or Prometheus shows no recovery from a fault."""
         __tracebackhide__ = True
         with self._running(), self._verifying():
             result = yield
@@ -92,14 +96,15 @@ class Reporting:
     def _verifying(self) -> Iterator[None]:
         """After the enclosed code, check in Prometheus that the cluster has recovered from each closed block.
 
-        If the enclosed code raises an exception, the check is skipped here and happens in the test's teardown.
+        The test fails if it has not. If the enclosed code raises an exception, the check is skipped here and happens in
+        the test's teardown.
         """
         __tracebackhide__ = True
         yield
         problems = []
         for record in [record for record in self._records if not record.run.interrupted]:
             problems.append(record.verify_recovery(self._faults))
-            if record.run.interrupted:
+            if record.run.interrupted:  # a signal came during the check
                 raise Interrupted(MESSAGE)
         if any(problems):
             pytest.fail("\n".join(filter(None, problems)), pytrace=False)
@@ -123,8 +128,9 @@ class Reporting:
     ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         """Record the test's outcome in the blocks that it relied on, and add their timeline to a failure's report.
 
-        A block is a `with chaos.fault(...)` statement. A test relies on every block that is still open, on those that
-        it has opened itself, and on those of its fixtures. pytest calls this hook after setup, call and teardown.
+        A test relies on every block that is still open, on those that it has opened itself, and on those of its
+        fixtures. Each closed block also gets its attachments, and is published for run.json. pytest calls this hook
+        after setup, call and teardown.
         """
         fixtures = getattr(item, "fixturenames", ())
         records = [record for record in self._records if record.closed is None or record.fixture in ("", *fixtures)]
@@ -132,14 +138,14 @@ class Reporting:
             call.excinfo = _without_our_frames(call.excinfo, item.path)
         report = yield
         if not report.passed:
-            self._with_check.forget()
+            self._with_check.forget()  # the test may have ended before it could enter its blocks
         for record in records:
             if report.failed or report.when == "call":
                 record.add_outcome(_outcome(item, call, report))
             if record.closed is not None and record.attachments is None:
                 record.attachments = attachments.read(record.run, record.closed, with_logs=self._with_logs)
             record.publish(item, self._clients)
-            # After the teardown, no later test can change the result, unless a fixture still holds the block.
+            # Mark the fault in Grafana once its result is final: after the teardown, unless a fixture holds the block.
             if report.when == "teardown" and record.closed is not None and not record.fixture:
                 with progress.reporting_to(self._write):
                     record.annotate()

@@ -19,7 +19,8 @@ def line_writer(config: pytest.Config) -> Callable[[str], None]:
     capture = config.pluginmanager.get_plugin("capturemanager")
     if reporter is None or config.get_verbosity() < 0:
         return lambda _: None
-    # Suspending the capture for each line would take output from a test that is running in another thread.
+    # Suspend pytest's capture only once, to duplicate the terminal's file descriptor. If it were suspended for each
+    # line, the output of a test that runs in another thread would escape the capture.
     try:
         with capture.global_and_fixture_disabled() if capture else nullcontext():
             file = os.fdopen(os.dup(reporter._tw._file.fileno()), "w", errors="replace")

@@ -58,21 +58,28 @@ def render(sources: Sequence[Sequence[Line]], zero: float) -> str:
 
 
 def client_lines(calls: Iterable[Call]) -> list[Line]:
-    """Return a line for each kind of error of each client, the most frequent first, and one for its recovery."""
+    """Return a line for each kind of error of each client, and one that says whether that client has recovered.
+
+    Errors that differ only in addresses, ids or durations are of one kind. A client's most frequent error comes first,
+    and its recovery second. The clients' lines are interleaved, so that `render` keeps some of each.
+    """
     per_client = []
-    for name, named in by_name(sorted(calls, key=lambda call: call.start)).items():
-        kinds = defaultdict(list)
-        for call in named:
+    for name, client_calls in by_name(sorted(calls, key=lambda call: call.start)).items():
+        calls_by_error = defaultdict(list)
+        for call in client_calls:
             if call.error:
-                kinds[_VARYING.sub("", call.error)].append(call)
+                calls_by_error[_VARYING.sub("", call.error)].append(call)
         lines = [
             Line(same[0].start, "client", f"{name[:24]}: {len(same):,} × {same[0].error}")
-            for same in sorted(kinds.values(), key=len, reverse=True)
+            for same in sorted(calls_by_error.values(), key=len, reverse=True)
         ]
         if lines:
-            last = max(index for index, call in enumerate(named) if call.error)
-            state = "still fails" if named[-1].error else "succeeds from here on"
-            lines.insert(1, Line(named[min(last + 1, len(named) - 1)].end, "client", f"{name[:24]}: {state}"))
+            last_failure = max(index for index, call in enumerate(client_calls) if call.error)
+            state = "still fails" if client_calls[-1].error else "succeeds from here on"
+            lines.insert(
+                1,
+                Line(client_calls[min(last_failure + 1, len(client_calls) - 1)].end, "client", f"{name[:24]}: {state}"),
+            )
             per_client.append(lines)
     return [line for line in chain.from_iterable(zip_longest(*per_client)) if line is not None]
 
@@ -108,6 +115,7 @@ def _steps(run: ExperimentRun) -> list[Line]:
     steps = [
         (times.injected, f"{name} begins: {victim.kind} {victim.name}".rstrip(": ")),
         (NEVER if run.trigger is None else run.trigger.at, f"{name} meets a stop condition"),
+        # A fault without an entry in the journal has nothing to roll back.
         (NEVER if run.injection.journal_entry is None else times.rollback_finished, f"{name} is rolled back"),
         (over, f"{name} is over" + ("" if run.is_nested else ", and the cluster is healthy")),
         (times.proven if run.fault.is_injected else NEVER, f"{name} is proven"),
@@ -117,6 +125,7 @@ def _steps(run: ExperimentRun) -> list[Line]:
 
 def _transitions(change: Change) -> Iterator[tuple[str, str, str]]:
     """Yield the kind, the name and the new state of each pod or node that has changed."""
+    # The subject is "node/NAME", "static/NAME" for a static pod, or "pods/NAME" for all pods of an application.
     kind, _, name = change.subject.partition("/")
     if kind == "node":
         yield "node", name, str(change.new or "gone")

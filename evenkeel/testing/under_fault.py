@@ -1,7 +1,7 @@
 """Implements the marker `under_fault`.
 
 The main thread runs the test repeatedly, while another thread injects the fault, waits for the recovery and rolls the
-fault back.
+fault back. An outage's `proven_s` is the time for which the runs have certainly failed.
 """
 
 from __future__ import annotations
@@ -72,6 +72,7 @@ class _Runs(Client):
         time.sleep(max(0.0, INTERVAL_S - duration_s))
 
     def _start(self, *, disturbed: bool) -> float:
+        """Run the test once without the fault, extend `timeout_s` by a multiple of its duration, and return its end."""
         __tracebackhide__ = True
         start = time.monotonic()
         self._test()
@@ -105,7 +106,7 @@ def run(name: str, test: Callable[[], None], mark: Mark, chaos: Chaos) -> None:
         history = runs._recorded()
         if problems or compute_outage(history.calls).proven_s > mark.max_outage_s:
             _fail(runs, mark, problems)
-        if history.unmeasured:
+        if history.unmeasured:  # Evenkeel's own relay to the cluster was slow or broken during some runs
             pytest.fail(f"not measured under {mark.name}: {path_gaps.describe(history.unmeasured)}; repeat the test")
 
 
@@ -142,7 +143,8 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
             # Read this before the run, so that one whole run happens under the fault, however long the test takes.
             has_recovered = recovered.is_set()
             runs.run_once()
-            # A rollback must not end an outage that would have outlasted the limit.
+            # Keep the fault until the runs pass despite it, or have failed for longer than the limit. An earlier
+            # rollback would cut the outage short, so that the test could pass wrongly.
             is_failing = outages.is_failing(runs.calls, time.monotonic(), STEADY_S)
             if has_recovered and (not is_failing or compute_outage(runs.calls).proven_s > max_outage_s):
                 may_stop.set()

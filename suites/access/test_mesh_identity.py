@@ -53,6 +53,7 @@ def test_strict_mutual_tls(mesh: Mesh, snapshot: Snapshot, profile: Profile, exp
         for namespace in sorted({workload.namespace for workload in mesh.sidecar_workloads()}):
             expect(f"Namespace {namespace}", namespace in strict, f"has {missing}", path="spec.mtls.mode")
         return
+    # The whole mesh must be STRICT, but the root namespace has no such policy. `broken=False` lets this be advice.
     for namespace, policy in strict.items():
         message = f"covers only namespace {namespace}: the root namespace {root} has {missing}"
         expect.present(

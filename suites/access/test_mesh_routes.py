@@ -251,6 +251,7 @@ def test_timeouts_and_retries(mesh: Mesh, routes: Routes, expect: Expect) -> Non
 
 
 def _check_timeout_and_retries(virtual_service: VirtualService, path: str, http: HTTPRoute, expect: Expect) -> None:
+    """Check that the route has a timeout, that it retries only a few times, and that one try fits into the timeout."""
     timeout = duration_s(http.timeout) if http.timeout else 0.0
     if timeout is None:
         expect.uncertain(virtual_service, f"{path}.timeout {http.timeout!r} is not a duration")

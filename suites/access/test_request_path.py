@@ -1,4 +1,8 @@
-"""The way to a Service: network policies let its clients through, and its certificates are valid."""
+"""The way to a Service: network policies let its clients through, and its certificates are valid.
+
+A *break* is something that keeps requests from reaching a Service. `report_breaks` records it as a finding, or as
+unknown if it is only possible.
+"""
 
 from __future__ import annotations
 
@@ -58,6 +62,9 @@ def test_certificates_are_renewed(services: Services, snapshot: Snapshot, expect
         found = check_certificate(snapshot, certificate)
         expect(certificate, True)
         report_breaks(expect, [found] if found else [])
+    # These breaks are only possible, because the proxy may fall back on a default certificate for the host.
     targets = (request.route for request in snapshot.derive(routed_requests) if request.route)
-    doubts = (doubt for target in targets for doubt in check_issued_for_host(snapshot, target))
-    report_breaks(expect, (doubt for doubt in doubts if services.profile.in_scope(doubt.subject.namespace)))
+    possible_breaks = (problem for target in targets for problem in check_issued_for_host(snapshot, target))
+    report_breaks(
+        expect, (problem for problem in possible_breaks if services.profile.in_scope(problem.subject.namespace))
+    )

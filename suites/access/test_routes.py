@@ -49,6 +49,7 @@ def test_route_backends_exist(routes: Routes, snapshot: Snapshot, expect: Expect
     """
     in_scope = routes.profile.in_scope
     targets = list(routes.targets())
+    # Add the backends of the custom route kinds of ingress controllers, such as Traefik's.
     targets += [target for target in product_route_targets(snapshot) if in_scope(target.route.namespace)]
     for target in targets:
         _check_backend(target, snapshot, expect)
@@ -123,7 +124,11 @@ def _check_backend(target: RouteTarget, snapshot: Snapshot, expect: Expect) -> N
 
 
 def _may_be_installed_separately(target: RouteTarget, snapshot: Snapshot) -> bool:
-    """Return whether the manifests hold the route, but nothing of the application behind it."""
+    """Return whether the manifests hold the route, but no Service or workload in the namespace of its backend.
+
+    The result is false if the route's directory has a Service of that name in another namespace. The route then
+    probably means that Service, and has the wrong namespace.
+    """
     namespace, name = target.service
     if snapshot.live:
         return False

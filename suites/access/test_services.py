@@ -1,4 +1,7 @@
-"""Services: the stable name in front of pods that come and go, and the endpoints that really get its traffic."""
+"""Services: the stable name in front of pods that come and go, and the endpoints that really get its traffic.
+
+A *break* is something that keeps requests from reaching a Service's pods. A `broken` finding is never only advice.
+"""
 
 from __future__ import annotations
 
@@ -47,8 +50,9 @@ def test_selector_and_ports_match_pods(
     """
     for service in services.with_selector():
         expect(service, True)
-        for hop in (endpoints, port, foreign_pods):
+        for hop in (endpoints, port, foreign_pods):  # each of these modules checks one step of a request's path
             report_breaks(expect, hop.check_service(snapshot, service))
+    # Follow the requests of the callers too, to find those that use a wrong address for a Service.
     breaks = request_paths(snapshot, profile).breaks_of("ACC-01")
     wrong_addresses = (problem for problem in breaks if problem.code is CauseCode.WRONG_ADDRESS)
     report_breaks(expect, (problem for problem in wrong_addresses if profile.in_scope(problem.subject.namespace)))

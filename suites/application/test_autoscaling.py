@@ -65,8 +65,10 @@ def test_autoscaler_configuration_is_valid(autoscalers: Autoscalers, profile: Pr
             fixed_replicas = _fixed_replicas(workload)
             message = f"the replica count is fixed in the manifest: each apply resets what {scaler.reference} scaled"
             below_minimum = fixed_replicas is not None and fixed_replicas < scaler.min_replicas
-            unset = fixed_replicas in (None, 0)
-            expect(workload, unset, message, path="spec.replicas", value=fixed_replicas, broken=below_minimum)
+            is_unset_or_zero = fixed_replicas in (None, 0)
+            expect(
+                workload, is_unset_or_zero, message, path="spec.replicas", value=fixed_replicas, broken=below_minimum
+            )
             missing_requests = _missing_requests(scaler, workload)
             message = f"can't compute utilization: no resource request for {', '.join(missing_requests)}"
             expect(scaler, not missing_requests, message, path="spec.metrics", value=missing_requests, broken=True)
@@ -99,16 +101,19 @@ def _check_replica_bounds(scaler: Autoscaler, profile: Profile, expect: Expect) 
 
 
 def _check_room_to_scale(scaler: Autoscaler, workload: Workload, expect: Expect) -> None:
-    """Check that neither the configuration nor a ResourceQuota keeps the autoscaler from scaling up."""
+    """Check that neither the configuration nor a ResourceQuota keeps the autoscaler from scaling up.
+
+    The quota need not admit KEDA's default maximum, which applies if a ScaledObject sets none.
+    """
     if isinstance(scaler, HorizontalPodAutoscaler):
         obstacle = configuration_obstacle(scaler, workload.pods[0].spec if workload.pods else workload.spec)
         expect(scaler, not obstacle, obstacle, path="spec", broken=True)
-    allowed, quota = replicas_within_quota(workload)
-    is_default = isinstance(scaler, ScaledObject) and scaler.spec.max_replica_count is None
-    message = f"can't reach its maximum of {scaler.max_replicas} replicas: {quota} allows only {allowed:g}"
+    allowed_replicas, quota = replicas_within_quota(workload)
+    has_default_maximum = isinstance(scaler, ScaledObject) and scaler.spec.max_replica_count is None
+    message = f"can't reach its maximum of {scaler.max_replicas} replicas: {quota} allows only {allowed_replicas:g}"
     expect(
         scaler,
-        is_default or allowed >= scaler.max_replicas,
+        has_default_maximum or allowed_replicas >= scaler.max_replicas,
         message,
         path="spec.scaleTargetRef",
         value=quota,

@@ -1,4 +1,9 @@
-"""The failure matrix: every cell counts for the verdict, whether or not a control checks for its cause."""
+"""The failure matrix: every cell counts for the verdict, whether or not a control checks for its cause.
+
+A row is a service, and a cell is its outage in one failure scenario. A row that is a `gap` stands for a part of the
+input that could not be read. A *violation* is one root cause with the cells that it takes over their limit. For a
+service that is down now, the violation has None in place of a cell.
+"""
 
 from __future__ import annotations
 
@@ -43,15 +48,16 @@ def test_cells_are_within_their_limits(matrix_audit: MatrixAudit, expect: Expect
         expect.unknown(f"there is no failure matrix: {matrix.reason}", matrix.reason_code)
     for row in matrix.rows:
         expect(row.name, True)
-    # A violation is one root cause with the cells (one service in one failure scenario) that it takes over their limit.
     reported = set()
     for violation in sorted(matrix_audit.violations, key=_certain_outages, reverse=True):
         verdict = matrix_audit.other_verdict(violation)
         # `verdict` comes from another control or a fault that covers the same cause. If it is None, report the cause.
         if verdict is None and (starvation := matrix_audit.starvation(violation)):
+            # The test machine lacked CPU, which alone may explain the measured outage.
             expect.uncertain(violation.cause.object, f"{starvation}; {_describe(violation)}")
         elif verdict is None:
-            # Causes that need the same change are one finding. What the baseline accepts (`debt`) is reported apart.
+            # Causes that need the same change are one finding. A violation that the baseline accepts has a `debt`, and
+            # gets a separate finding, so that it does not hide a new one.
             change = (_change(violation.cause), violation.debt is None)
             if change in reported:
                 continue
@@ -87,6 +93,7 @@ def _describe(violation: Violation) -> str:
     if not cells:
         down = [row.name for row, _ in violation.cells if row.down_cause is not None]
         return cause.what + (f". Down now: {', '.join(down)}" if down else "") + remedy
+    # The most direct effect has the shortest chain of dependencies. Among those, a certain outage comes first.
     row, cell = min(cells, key=lambda pair: (len(pair[1].chain), pair[1].possible))
     more = f", and {count(len(cells) - 1, 'more cell')}" if len(cells) > 1 else ""
     return f"{cause.what}. {row.name}: {describe_cell(cell)}{more}{remedy}"

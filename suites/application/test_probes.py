@@ -35,14 +35,15 @@ def test_serving_containers_have_readiness_probe(workloads: Workloads, expect: E
     for workload in workloads.all():
         if workload.kind not in ("Job", "CronJob") and not workload.scaled_to_zero:
             main = next(iter(workload.spec.containers or ()), None)
-            # A missing probe is only advice if the first container has one, or after the first serving container.
-            is_covered = main is not None and main.readiness_probe is not None
+            # A missing probe is only advice (`minor`) if the pod's first container has one. It is also only advice on
+            # every serving container after the first, so that at most one container fails the control.
+            only_advise = main is not None and main.readiness_probe is not None
             for container_path, container in serving_containers(workload):
                 message = f"container {container.name} serves without a readiness probe"
                 has_probe = container.readiness_probe is not None
-                minor = not has_probe and (is_covered or not workload.services or _never_has_second_pod(workload))
+                minor = not has_probe and (only_advise or not workload.services or _never_has_second_pod(workload))
                 expect(workload, has_probe, message, path=f"{container_path}.readinessProbe", minor=minor)
-                is_covered = True
+                only_advise = True
 
 
 def _never_has_second_pod(workload: Workload) -> bool:
@@ -134,7 +135,8 @@ def test_liveness_probe_allows_slow_start(workloads: Workloads, profile: Profile
                 minor = not probes.may_start_slower(container, earliest_kill_s)
                 is_enough = earliest_kill_s >= required_s
                 risk = liveness_risks.recovery_risk(workload, container, earliest_kill_s)
-                # A data store's risk of being killed during its recovery is reported unless the probe already fails.
+                # A data store may also be killed while it replays its log. Report that risk instead, unless the finding
+                # above already fails the control. The risk is `proven` if the data store gets less than 120 s.
                 if risk is not None and (is_enough or minor):
                     is_enough = False
                     message = f"container {container.name} {risk.description}"
@@ -220,8 +222,8 @@ def test_probe_ports_and_periods_are_valid(workloads: Workloads, expect: Expect)
     """
     min_period_s = thresholds.MIN_EXEC_PERIOD_S
     for workload in workloads.all():
-        for _, doubt in stray_probes(workload):
-            expect.uncertain(workload, doubt)
+        for _, reason in stray_probes(workload):
+            expect.uncertain(workload, reason)
         for container_path, container in workload.containers:
             for field, probe in probes.probes_by_field(container):
                 path = f"{container_path}.{field}"

@@ -41,6 +41,7 @@ def test_pods_come_back_without_help(workloads: Workloads, expect: Expect) -> No
     """
     for workload in workloads.replicated_nonzero():
         expect(workload, True)
+        # A setback keeps replacement pods from serving. Its `doubt` says what could not be seen and may rule it out.
         for setback in setbacks(workload):
             if setback.doubt:
                 expect.uncertain(workload, setback.doubt)
@@ -52,6 +53,7 @@ def test_pods_come_back_without_help(workloads: Workloads, expect: Expect) -> No
                 "Set fsGroupChangePolicy to OnRootMismatch"
             )
             expect(workload, False, message, path=f"{workload.spec_path}.securityContext", minor=True)
+    # A cycle needs at least two workloads that wait for something. The `edges` say which workload calls which Service.
     if sum(map(may_wait, workloads.replicated_nonzero())) > 1:
         edges = workloads.snapshot.derive(build_graph, workloads.profile).edges
         for workload, service, path in waiting_cycles(workloads.replicated_nonzero(), edges):

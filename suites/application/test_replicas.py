@@ -25,7 +25,7 @@ def test_two_replicas(workloads: Workloads, profile: Profile, expect: Expect) ->
     claim that only one node can mount, and other software that does not share its data.
     """
     for workload in workloads.replicated_nonzero():
-        if workload.replicas_doubt:
+        if workload.replicas_doubt:  # the reason why its replica count is not known
             expect.uncertain(workload, workload.replicas_doubt)
             continue
         count = workload.effective_replicas

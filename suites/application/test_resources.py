@@ -56,11 +56,11 @@ def test_containers_have_requests_and_memory_limit(workloads: Workloads, snapsho
             missing = resources.missing_resources(resources.effective_amounts(container, defaults), job.spec)
             message = f"container {container.name} has no memory request or limit, and each retry may exhaust a node"
             # A chart without values, or a container without an image, is completed by something else.
-            is_excused = job.reference in snapshot.chart_defaults or not container.image
-            expect(job, "requests.memory" not in missing, message, path=f"{path}.resources", minor=is_excused)
+            only_advise = job.reference in snapshot.chart_defaults or not container.image
+            expect(job, "requests.memory" not in missing, message, path=f"{path}.resources", minor=only_advise)
     for workload in workloads.long_running():
         defaults = defaults_by_namespace.get(workload.namespace, resources.NO_RESOURCE_AMOUNTS)
-        is_excused = workload.reference in snapshot.chart_defaults
+        only_advise = workload.reference in snapshot.chart_defaults
         for container_path, container in workload.containers:
             amounts = resources.effective_amounts(container, defaults)
             missing = resources.missing_resources(amounts, workload.spec)
@@ -70,9 +70,11 @@ def test_containers_have_requests_and_memory_limit(workloads: Workloads, snapsho
             evidence = {"requests": declared.requests or {}, "limits": declared.limits or {}}
             message = f"container {container.name} has no {', '.join(missing)}"
             path = f"{container_path}.resources"
-            lacks_request = "requests.memory" in missing
-            expect(workload, not missing, message, path=path, value=evidence, minor=is_excused or not lacks_request)
-            is_excused = True  # the containers after the first are sidecars, which get only advice
+            lacks_memory_request = "requests.memory" in missing
+            expect(
+                workload, not missing, message, path=path, value=evidence, minor=only_advise or not lacks_memory_request
+            )
+            only_advise = True  # the containers after the first are sidecars, which get only advice
             for source, setting in _resource_settings(workload, container):
                 limit = amounts.get(f"limits.{setting.resource}")
                 message = f"{source} sets {setting.text}, but the limit of container {container.name} is {limit}"
@@ -145,6 +147,7 @@ def _resource_settings(workload: Workload, container: Container) -> Iterator[tup
     for argument in (*(container.command or ()), *(container.args or ())):
         for setting in parse_settings("", argument):
             yield "its command line", setting
+    # Skip the search if no ConfigMap in the namespace has such a setting.
     if workload.namespace not in workload.snapshot.derive(namespaces_with_settings):
         return
     names = sorted(config_maps(container, workload.spec))

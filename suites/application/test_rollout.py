@@ -50,14 +50,14 @@ def test_rolling_update_keeps_a_pod_serving(workloads: Workloads, expect: Expect
             )
             acceptable = must_recreate or not rollout.problem
             is_manual = rollout.value == "OnDelete"
-            is_frozen = not is_manual and rollout.unavailable == rollout.surge == 0
+            can_never_update = not is_manual and rollout.unavailable == rollout.surge == 0
             expect(
                 workload,
                 acceptable,
                 rollout.problem,
                 path=rollout.path,
                 value=rollout.value,
-                broken=is_frozen,
+                broken=can_never_update,
                 minor=is_manual,
             )
 
@@ -91,6 +91,7 @@ def test_rolling_update_respects_the_pdb(workloads: Workloads, budgets: Budgets,
         for budget in workload.budgets:
             other_replicas = budgets.replicas(budget) - workload.effective_replicas
             try:
+                # If there is no violation, the zeros let the check below pass.
                 count, remaining, required = find_budget_violation(workload, budget, other_replicas) or (0, 0, 0)
             except InvalidValueError:
                 continue  # APP-09 or APP-13 reports it
@@ -243,6 +244,7 @@ def test_pods_shut_down_gracefully(workloads: Workloads, profile: Profile, expec
                 else:
                     expect.uncertain(workload, f"can't tell what container {name} does on SIGTERM: {detail}")
                 continue
+            # A configured drain, or a preStop hook that does not sleep, is accepted without a known duration.
             is_duration_known = shutdown.drain_timeout_s is None and (
                 shutdown.shutdown_delay_s is not None or shutdown.pre_stop_sleep_s > 0
             )
@@ -258,6 +260,7 @@ def _routed_container_paths(workload: Workload, profile: Profile) -> set[str]:
     """Return the field paths of the containers to which an Ingress or a Gateway API route leads."""
     routed = workload.snapshot.derive(routed_ports, profile)
     services = [service for service in workload.services if service.key in routed]
+    # `routed` has the ports that routes name, by number or by name. None stands for a route that names no port.
     ports = [
         port
         for service in services

@@ -128,6 +128,7 @@ def _spread_problem(rule: SpreadRule, workload: Workload, node_placement: Placem
     """Return why a required rule leaves pods Pending after a node failure or during an update, or "" if it doesn't."""
     capacity = rule.max_schedulable_pods(workload, node_placement)
     replicas = max(workload.effective_replicas, workload.replicas)
+    # The members of a StatefulSet wait for their failed node, so only a majority of them must fit on the others.
     needed = replicas // 2 + 1 if workload.kind == "StatefulSet" else replicas
     if capacity.after_node_failure is not None and capacity.after_node_failure < needed:
         majority_note = "" if needed == replicas else f" (a majority of {replicas})"
@@ -137,6 +138,7 @@ def _spread_problem(rule: SpreadRule, workload: Workload, node_placement: Placem
     except InvalidValueError:
         return ""  # APP-09 reports it
     surges = rollout is not None and not rollout.problem and rollout.unavailable == 0 and rollout.surge > 0
+    # Such an update starts a new pod before it stops an old one, so a rule that counts both needs room for one more.
     if rule.counts_old_revisions and surges and capacity.now is not None and capacity.now < replicas + 1:
         return f"allows only {capacity.now} pods, but an update with maxUnavailable 0 needs {replicas + 1}"
     return ""

@@ -40,6 +40,7 @@ def test_manifests_are_valid(workloads: Workloads, snapshot: Snapshot, expect: E
                 _report(workload, msgspec.structs.replace(error, path=f"spec.{error.path}"), expect)
     if snapshot.live:
         return
+    # These manifests could not be decoded as complete objects. For a Kustomize patch, that is no error.
     for problem in snapshot.problems:
         if problem.placeholder:
             expect.uncertain(problem, "has a variable that was not substituted")
@@ -62,7 +63,11 @@ def _report(subject: Object | Workload, error: FieldError, expect: Expect) -> No
 
 
 def _check_duplicates(workloads: Workloads, expect: Expect) -> None:
-    """Check that no two manifests define the same object differently."""
+    """Check that no two manifests in one folder define the same object differently.
+
+    For a ConfigMap or Secret in two files, the finding is only advice, because the files may be alternatives.
+    Differences between folders are only noted, because the folders may be meant for different clusters.
+    """
     in_several_folders: set[str] = set()
     for model in workloads.snapshot.objects:
         first_by_key: dict[tuple[str, str], Object] = {}

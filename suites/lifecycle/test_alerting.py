@@ -1,4 +1,7 @@
-"""Alerts: rules that work, that use error ratios, and that cover the loss of availability."""
+"""Alerts: rules that work, that use error ratios, and that cover the loss of availability.
+
+A *subject* is a kind of failure that needs an alert, as listed in `SUBJECT_DESCRIPTIONS`.
+"""
 
 from __future__ import annotations
 

@@ -143,7 +143,7 @@ def test_argocd_is_redundant(workloads: Workloads, profile: Profile, expect: Exp
 
 def _check_sharding(workload: Workload, expect: Expect) -> None:
     """Check that ARGOCD_CONTROLLER_REPLICAS equals the number of controller replicas."""
-    variables = [container for variable in workload.spec.containers or () for container in variable.env or ()]
+    variables = [variable for container in workload.spec.containers or () for variable in container.env or ()]
     configured = next((variable.value for variable in variables if variable.name == "ARGOCD_CONTROLLER_REPLICAS"), "")
     shards = int(configured) if configured.isdigit() else 1
     message = f"has {workload.replicas} controller(s), but ARGOCD_CONTROLLER_REPLICAS is {configured or 'not set'}"

@@ -34,9 +34,9 @@ def test_no_long_lived_credentials_or_cluster_admins(workloads: Workloads, expec
         account_name = f"service account {'/'.join(account)} (of {workload.reference})"
         if account in checked_accounts:
             continue
-        for binding, path, value, scope in bindings:
-            if scope:
-                message = f"{account_name} may write {scope}: {value}"
+        for binding, path, value, granted in bindings:
+            if granted:  # what the role may write; empty if the role was not found
+                message = f"{account_name} may write {granted}: {value}"
                 expect(binding, False, message, path=path, value=value)
             else:
                 expect.uncertain(binding, f"binds {account_name} to {value}, which is not in these manifests")

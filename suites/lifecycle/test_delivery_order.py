@@ -59,8 +59,8 @@ def _check_flux_dependencies(snapshot: Snapshot, expect: Expect) -> None:
     for kind in (Kustomization, HelmRelease):
         # An object without a namespace gets one from its kustomization, and one with a variable may have any name.
         objects = snapshot.list_objects(kind)
-        unplaced = {obj.name for obj in objects if obj.unplaced or is_placeholder(obj.namespace)}
-        has_all_names = not any(is_placeholder(obj.name) for obj in objects)
+        names_in_unknown_namespace = {obj.name for obj in objects if obj.unplaced or is_placeholder(obj.namespace)}
+        all_names_known = not any(is_placeholder(obj.name) for obj in objects)
         graph: dict[tuple[str, str], list[tuple[str, str]]] = {}
         for resource in objects:
             dependencies = [
@@ -71,7 +71,7 @@ def _check_flux_dependencies(snapshot: Snapshot, expect: Expect) -> None:
             for namespace, name in dependencies:
                 dependency = snapshot.get_object(kind, namespace, name)
                 message = f"depends on {namespace}/{name}, which does not exist"
-                is_certain = has_all_names and name not in unplaced and not is_placeholder(name)
+                is_certain = all_names_known and name not in names_in_unknown_namespace and not is_placeholder(name)
                 if dependency or (is_certain and covers_namespace(snapshot, namespace)):
                     expect.present(
                         resource,

@@ -61,6 +61,7 @@ def test_environments_are_isolated(workloads: Workloads, snapshot: Snapshot, pro
             else:
                 message += "; check that the namespace that they are applied to has one"
                 expect(NO_NAMESPACE, False, message, path="NetworkPolicy", minor=True)
+    # A marker is a variable, label or ConfigMap key that names an environment. Its `name` is that environment.
     for namespace, markers in isolation.environment_markers(snapshot, workloads.in_tenant_namespaces()).items():
         names = sorted({marker.name for marker in markers})
         if not profile.in_scope(namespace):

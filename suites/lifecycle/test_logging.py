@@ -59,18 +59,19 @@ def test_log_pipeline_survives_a_restart(
     is not found is unknown.
     """
     all_workloads = workloads.in_all_namespaces()
-    configured = set()
+    checked_workloads = set()
     for pipeline, config, software in logging_agents.log_pipelines(snapshot, all_workloads):
         pipeline.check_durability(config, expect)
         if software is not None:
-            configured.add(software.workload)
+            checked_workloads.add(software.workload)
             for path in pipeline.persistent_paths:
                 _check_persistent(software, path, expect)
+    # For the agents without such a pipeline, only the file with their read positions can be checked.
     for software in find_by_image(logging_agents.log_agents(all_workloads), logging_agents.COLLECTOR_IMAGES):
         path = logging_agents.position_path(software)
-        if path and software.workload not in configured:
+        if path and software.workload not in checked_workloads:
             _check_persistent(software, path, expect)
-        elif not path and software.workload not in configured:
+        elif not path and software.workload not in checked_workloads:
             expect.uncertain(software.workload, f"found no configuration of {software.name}")
     for software in find_without_operator(all_workloads, logging_agents.COLLECTOR_IMAGES):
         members.check_replicas(software.workload, profile.min_replicas, expect, role="aggregator")

@@ -122,7 +122,7 @@ def _check_config_file_alerting(software: Software, alertmanager_count: int, exp
     for configuration in configurations:
         addresses = monitoring.alertmanager_addresses(configuration)
         path = "prometheus.yml: alerting.alertmanagers"
-        if addresses is None:
+        if addresses is None:  # it finds its Alertmanagers by service discovery
             continue
         has_no_rules = not configuration.get("rule_files")
         if expect(software.workload, addresses, "sends its alerts to no Alertmanager", path=path, minor=has_no_rules):

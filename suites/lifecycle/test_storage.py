@@ -68,6 +68,7 @@ def test_storage_outlives_a_node(workloads: Workloads, expect: Expect) -> None:
             minor=has_one_node,
         )
     for workload in workloads.replicated_nonzero():
+        # Report volumes of which the storage system, such as Longhorn, keeps only one copy.
         if workload.object.controller is None:
             for problem, path in single_copy_claims(workload):
                 expect(workload, False, problem, path=path, minor=has_one_node)

@@ -1,4 +1,7 @@
-"""The policy: nothing in it has expired, and each selector still matches something."""
+"""The policy: nothing in it has expired, and each selector still matches something.
+
+The baseline lists the failures that are accepted for now, and its entries are called *debt*.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +41,7 @@ def test_policy_is_current(profile: Profile, waivers: Waivers, policy_scope: Pol
 
     for waiver in waivers.waivers:
         expect(waiver, not waivers.expired(waiver), f"expired on {waiver.expires}", path="expires", value=waiver.owner)
-    if policy_scope.base is None:
+    if policy_scope.base is None:  # the audit does not compare a change with its base commit
         for waiver in waivers.unmatched():
             if len(policy_scope.environments) == 1 or _is_misdirected(waiver, policy_scope):
                 report(waiver, "no finding matches this waiver any more", path="selector")
@@ -46,11 +49,12 @@ def test_policy_is_current(profile: Profile, waivers: Waivers, policy_scope: Pol
             report(selector, selector.message, conclusive=selector.is_conclusive)
     else:
         # A change is audited with the policy of its base, which still has the lines that the change makes unnecessary.
-        # Those are not reported. But a change must not rename a service so that it no longer matches its tier.
+        # Those are not reported. But a change must not rename a service so that it no longer matches its tier. So a
+        # selector fails only if it matched in the base, and its loss makes a limit milder (it is not `is_lenient`).
         before = unmatched_selectors(profile, PolicyScope({"": policy_scope.base}))
-        unused = {(selector.reference, selector.pattern) for selector in before}
+        already_unmatched = {(selector.reference, selector.pattern) for selector in before}
         for selector in unmatched_selectors(profile, policy_scope):
-            is_harmless = selector.is_lenient or (selector.reference, selector.pattern) in unused
+            is_harmless = selector.is_lenient or (selector.reference, selector.pattern) in already_unmatched
             expect(selector, is_harmless, selector.message)
     if profile.baseline:
         _check_baseline(waivers, expect)

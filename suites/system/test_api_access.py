@@ -42,7 +42,7 @@ def test_clients_use_the_load_balancer(control_plane: ControlPlane, snapshot: Sn
                 host = host_of(server)
                 message = f"points to {server}, the address of a single control-plane node"
                 expect(config_map, host not in node_addresses, message, path=f"data[{key}]", value=server)
-    if not expect.checked_counts:
+    if not expect.checked_counts:  # no server was checked above
         expect.unknown("found no kubeconfig in the ConfigMaps kube-proxy and cluster-info")
     expect.note("not checked: the kubelets' kubeconfigs, which are files on their nodes")
 
@@ -190,9 +190,9 @@ def test_load_balancer_is_redundant(control_plane: ControlPlane, profile: Profil
     for name, nodes in in_cluster.items():
         message = f"is Ready on {len(nodes)} node(s): {', '.join(nodes) or 'none'}; wanted at least 2"
         expect(f"balancer {name}", len(nodes) >= 2, message, path="pods.spec.nodeName", value=nodes)
-    machines, serving = balancers.external_balancers(control_plane.snapshot)
-    if machines:
-        message = f"{len(serving)} of {machines} load balancers are running: {', '.join(serving) or 'none'}"
+    machine_count, serving = balancers.external_balancers(control_plane.snapshot)
+    if machine_count:
+        message = f"{len(serving)} of {machine_count} load balancers are running: {', '.join(serving) or 'none'}"
         expect("balancers outside the cluster", len(serving) >= 2, message, value=serving)
     elif not in_cluster:
         reason = (

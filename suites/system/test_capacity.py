@@ -93,16 +93,16 @@ def test_namespaces_have_quota_and_limit_range(
     # A workload is `unplaced` if its manifest names no namespace, so that it may be applied to any.
     explicit_namespaces = {workload.namespace for workload in tenants if not workload.unplaced}
     for namespace in sorted({workload.namespace for workload in tenants}):
-        unseen = []
+        missing_kinds = []
         for kind in (ResourceQuota, LimitRange):
             objects = snapshot.list_in_namespace(kind, namespace)
             name = kind.__name__
             if namespace in explicit_namespaces or objects:
                 expect(f"Namespace {namespace}", objects, f"has no {name}", path=name)
             else:
-                unseen.append(name)
-        if unseen:
-            missing = " or ".join(unseen)
+                missing_kinds.append(name)
+        if missing_kinds:
+            missing = " or ".join(missing_kinds)
             message = f"have no {missing}; check that the namespace that they are applied to has its own"
             expect(NO_NAMESPACE, False, message, minor=True)
     if not profile.tenants_have_node_pools:

@@ -156,7 +156,11 @@ def test_disks_are_fast(etcd: Etcd, profile: Profile, expect: Expect) -> None:
 
 
 def _percentile(samples: Mapping[str, float], series: str, quantile: float) -> tuple[float, int]:
-    """Return a histogram's quantile in seconds and its observation count, interpolated like histogram_quantile."""
+    """Return a histogram's quantile in seconds and its observation count, interpolated like histogram_quantile.
+
+    `samples` maps names such as `SERIES_bucket{le="0.01"}` to cumulative counts. If the quantile falls into the `+Inf`
+    bucket, the result is the highest finite bound.
+    """
     buckets = sorted(
         (float(name.partition('le="')[2].partition('"')[0]), count)
         for name, count in samples.items()

@@ -65,6 +65,7 @@ def test_two_zones(nodes: Nodes, profile: Profile, expect: Expect) -> None:
     unlabelled = [node.name for node in nodes.schedulable() if not node.zone]
     detail = f" (no zone label: {', '.join(unlabelled)})" if unlabelled else ""
     path = "metadata.labels[topology.kubernetes.io/zone]"
+    # If the policy accepts a single zone, the nodes need no zone label at all.
     required = profile.min_zones if profile.min_zones > 1 else 0
     expect.at_least("cluster", len(zones), required, f"zone(s){detail}", path=path, value=zones)
 

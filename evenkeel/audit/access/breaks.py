@@ -11,7 +11,8 @@ from evenkeel.model.reachability.request import Break, Certainty
 def report_breaks(expect: Expect, breaks: Iterable[Break]) -> None:
     """Record each break that is at least likely as a failing finding, and each less certain break as uncertain.
 
-    A break that lies on the path of several requests is reported once, with its highest certainty.
+    A break that lies on the path of several requests is reported once, with its highest certainty. If the break is a
+    missing object, `expect.present` reports it, because a part of the input that was not read may hold that object.
     """
     distinct: dict[tuple[str, str, str], Break] = {}
     for path_break in sorted(breaks, key=lambda candidate: -candidate.certainty):

@@ -45,7 +45,7 @@ def installed_components(snapshot: Snapshot) -> Iterator[IstioComponent]:
         for key, (default_name, profiles) in DEFAULT_GATEWAYS.items():
             gateways = mappings(operator.spec, f"components.{key}")
             if all(gateway.get("name", default_name) != default_name for gateway in gateways):
-                gateways.append({})
+                gateways.append({})  # stands for the default gateway, which a profile installs even if it is not listed
             for path, gateway in with_field_paths(f"spec.components.{key}", gateways):
                 name = str(gateway.get("name", default_name))
                 if gateway.get("enabled", name == default_name and profile in profiles):
@@ -57,7 +57,11 @@ def installed_components(snapshot: Snapshot) -> Iterator[IstioComponent]:
 def _read_component(
     subject: CustomResource, name: str, values_key: str, component: Any = None, path: str = ""
 ) -> IstioComponent:
-    """Return a component, with the replica count from its IstioOperator entry or else from the Helm values."""
+    """Return a component, with the replica count from its IstioOperator entry or else from the Helm values.
+
+    `component` is that entry, at the field `path` of the installer resource `subject`. The Helm values are below
+    `values_key`. For an autoscaled component, the count is the autoscaler's minimum.
+    """
     values = mapping(subject.spec, f"values.{values_key}")
     autoscaled = values.get("autoscaleEnabled", subject.spec.get("profile") != "demo")
     component_field, helm_field = (

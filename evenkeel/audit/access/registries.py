@@ -57,6 +57,7 @@ class Registries(View):
         for software in find_by_image(workloads, products):
             workload = software.workload
             if workload.replicated:  # the others are agents on the nodes
+                # The single-pod workloads of a product in one namespace share the empty name, so they form one group.
                 name = workload.reference if workload.effective_replicas > 1 else ""
                 groups[products[software.name].title, workload.namespace, name].append(software)
         return ((product, members) for (product, *_), members in groups.items())

@@ -85,8 +85,8 @@ def _dependency_risks(workload: Workload, container: Container, probe: Probe) ->
     if setting and reports_dependencies:
         yield Risk(f"asks an endpoint that includes dependencies, such as the one in {setting}", True)
     elif setting:
-        # A startup probe stands in for the liveness probe. If it asks another endpoint, the container has one that says
-        # that it runs and one that says that it can serve, and liveness asks the second.
+        # The liveness probe repeats the readiness probe. If the startup probe asks a different endpoint, the container
+        # has a separate check for "is running", which liveness should have used. That makes the risk certain.
         has_other = (
             startup is not None and startup.http_get is not None and startup.http_get.path != probe.http_get.path
         )
@@ -141,6 +141,7 @@ def _store_setting(workload: Workload, container: Container) -> str:
 
 
 def _load_risks(container: Container, probe: Probe) -> Iterator[Risk]:
+    """Yield each way in which the liveness probe may restart a container that is only slow because it is busy."""
     threshold, timeout_s = probes.failure_threshold(probe), probe.timeout_seconds or 1
     stall_s = probes.period_s(probe) * (threshold - 1) + timeout_s
     if stall_s < MIN_STALL_S and probe.tcp_socket is None:  # the kernel accepts connections for a busy process

@@ -24,7 +24,10 @@ def is_held_back(cause: Cause, audited: Audited) -> bool:
 
 
 def find_fixes(environment: str, audited: Audited) -> Iterator[Fix]:
-    """Yield the open causes that have a patch for an object with a source."""
+    """Yield a fix for each cause of an outage that should be fixed and has a safe patch.
+
+    The object to patch must be defined in the repository. For a new object, that applies to its workload.
+    """
     for cause in open_causes(audited):
         if cause.patch is None or is_held_back(cause, audited):
             continue

@@ -90,7 +90,11 @@ class Draft:
         self.write(file, yaml_edit.rewrite(text, change(yaml_edit.load(text))))
 
     def source_of(self, document: Document) -> SourceObject:
-        """Return the object in a file that a rendered one comes from. An overlay may have extended its name."""
+        """Return the object in a file that a rendered one comes from.
+
+        An overlay may have added a prefix or a suffix to the name. So of several candidates, the one with the longest
+        name that occurs in the rendered name is chosen. In a tie, the one in the same namespace wins.
+        """
         file = document.location.file
         if self.template_of(document):
             raise TemplateError(f"{self.repository.label(file)} is an OpenShift Template, which is not edited")
@@ -117,10 +121,10 @@ class Draft:
 
     def add_after(self, source: SourceObject, manifest: Manifest) -> None:
         """Add an object to the List that holds `source`, or as the next document, or as a JSON file beside it."""
-        pieces, index, path = self._locate(source)
+        pieces, index, path_in_list = self._locate(source)
         piece = pieces[index]
         style = yaml_style.detect(piece)
-        if path:
+        if path_in_list:
             data = yaml_edit.load(piece)
             pieces[index] = yaml_edit.rewrite(piece, {**data, "items": [*data["items"], manifest]})
         elif style.is_json:

@@ -154,7 +154,8 @@ class Evaluator:
         snapshot = environment.snapshot.with_objects(environment.snapshot.objects)
         if version := f"1.{self.version_bound.minor}" if self.version_bound else self.kubernetes_version:
             snapshot.cluster["version"] = version
-        pinned = snapshot.pinned_by_chart  # only a hint that one pod is intended, which the user's word overrides
+        # A chart that allows only one replica suggests that its workload can't run two. `--scale` overrides that hint.
+        pinned = snapshot.pinned_by_chart
         snapshot.pinned_by_chart = frozenset(
             reference for reference in pinned if not second_pods.is_named(reference, self.scale)
         )
@@ -164,6 +165,7 @@ class Evaluator:
         return any(path.is_relative_to(selected) for selected in self.paths)
 
     def _installers_elsewhere(self) -> Iterator[str]:
+        """Yield the text of each YAML file outside `paths` that may install a chart, such as a HelmRelease."""
         for parent, _, names in os.walk(self.repository.root):
             for file in (Path(parent, name) for name in names if name.endswith((".yaml", ".yml"))):
                 if not self._is_selected(file) and not file.is_symlink():

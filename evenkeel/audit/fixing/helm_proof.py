@@ -58,7 +58,10 @@ class ValuesFinder:
     _failures: dict[tuple[object, ...], str] = field(default_factory=dict)
 
     def find(self, fix: Fix, layer: HelmValues) -> Manifest:
-        """Return the values to add to `layer`.
+        """Return the Helm values that make the fix when they are added to `layer`, where the release's values are set.
+
+        A failure is remembered, so that the same attempt is not rendered again. It is retried if the number of replicas
+        has changed, because some values have an effect only with two.
 
         Raises:
             EditError: No value has the effect of the fix and no other.
@@ -66,7 +69,7 @@ class ValuesFinder:
         if not isinstance(layer.release, helm.Release):
             raise EditError("the values of its chart can't be changed here")
         self.substitutes.pop(fix.key, None)
-        replicas = value_at(fix.document.content, ("spec", "replicas"))  # some values have an effect only with two
+        replicas = value_at(fix.document.content, ("spec", "replicas"))
         attempt = fix.key, layer.location.file, repr(replicas)
         if attempt in self._failures:
             raise TemplateError(self._failures[attempt])
@@ -79,7 +82,8 @@ class ValuesFinder:
                 release_values = merging.combine(release_values, values)
             chart = helm_values.read_chart(self._charts[layer.chart], release_values)
             if fix.document.location.file.is_relative_to(layer.chart / "templates"):
-                chart = chart.without_subcharts()  # each hopeless candidate costs a render
+                # The object is not from a subchart, so trying the values of subcharts would only waste renders.
+                chart = chart.without_subcharts()
             proof = _Proof(self.repository, layer.release, chart, fix)
             found = proof.find()
         except (EditError, SourceError) as error:
@@ -114,7 +118,11 @@ class ValuesFinder:
 
 
 class _Proof:
-    """Compares renders of one release for one fix."""
+    """Renders one release with different values, to find those that make one fix and change nothing else.
+
+    The `target` is the object to fix, as the unchanged chart renders it, and `key` is its kind, namespace and name.
+    `before` and `again` are two renders of the unchanged chart. A "budget" is a PodDisruptionBudget.
+    """
 
     def __init__(self, repository: Repository, release: helm.Release, chart: ChartValues, fix: Fix) -> None:
         self.repository = repository
@@ -137,6 +145,7 @@ class _Proof:
         self.repeated_keys: Collection[FieldPath] = ()  # of the target, in the last attempt
 
     def find(self) -> Manifest:
+        """Return the values that make the fix. Each field that the patch changes is searched for separately."""
         if self.fix.patch.new or self.key[0] == _BUDGET:
             return self._first_proven(self._budget_values(), self._has_budget, "adds or changes its disruption budget")
         values: Manifest = {}
@@ -148,7 +157,11 @@ class _Proof:
         return values
 
     def follows_release(self) -> bool:
-        """Return whether the chart now adds only the budget, with its workload's selector under another name too."""
+        """Return whether a newly written template adds the budget and nothing else, for any release name.
+
+        To test that, the chart is also rendered under another name and namespace. A budget must then still have the
+        same namespace, name and selector as a workload.
+        """
         if not self._has_budget(_contents(self._render([]))):
             return False
         renamed = helm.render(self.repository, replace(self.release, name="other", namespace="other")).documents
@@ -165,6 +178,7 @@ class _Proof:
         Only topology spread constraints are changed. Labels that depend on the release are removed from their
         selectors, and are listed in `matchLabelKeys` unless the constraint already has that field.
         """
+        # Values with a `path` are inside a resource such as a HelmRelease, and so belong to one release only.
         if path != SPREAD_CONSTRAINTS or self.release.editable is None or self.release.editable.path:
             return value
         renamed = helm.render(self.repository, replace(self.release, name="other", namespace="other")).documents
@@ -181,6 +195,10 @@ class _Proof:
         return constraints
 
     def _find_field(self, path: FieldPath, value: Any) -> Manifest:
+        """Return the Helm values that set the target's field at `path` to `value`, or raise `EditError`.
+
+        If no value sets a spread constraint, a preferred pod anti-affinity is tried instead, and noted in `substitute`.
+        """
         name = str(path[-1])
         value = without_newer_fields(value, self.fix.kubernetes_minor, name)
 
@@ -205,7 +223,11 @@ class _Proof:
         return values
 
     def _field_values(self, candidates: Sequence[FieldPath], path: FieldPath, value: Any) -> Iterator[Manifest]:
-        """Yield `value` at each candidate. If its render repeated keys, yield it again without those keys."""
+        """Yield Helm values that put `value` at each of the `candidates`, which are paths in the chart's values.
+
+        The caller renders each one before it asks for the next, and sets `repeated_keys` to the YAML keys that appeared
+        twice, because the template writes them too. The same candidate is then yielded again without those keys.
+        """
         for candidate in candidates:
             yield with_value({}, candidate, self._switched_on(candidate, value))
             reduced = merging.without(value, self.repeated_keys, path)
@@ -217,7 +239,10 @@ class _Proof:
         return {"enabled": True, **value} if has_switch else value
 
     def _anti_affinity(self, constraint: Manifest) -> Manifest | None:
-        """Return the affinity that replaces a preferred spread constraint. It ignores the pods of other revisions."""
+        """Return the target's affinity, with a preferred anti-affinity added that stands in for a spread constraint.
+
+        Return None if the constraint is a strict one.
+        """
         if constraint.get("whenUnsatisfiable") != "ScheduleAnyway":
             return None
         term = {key: constraint[key] for key in ("topologyKey", "labelSelector", "matchLabelKeys") if key in constraint}
@@ -227,7 +252,10 @@ class _Proof:
         return extended
 
     def _budget_values(self) -> Iterator[Manifest]:
-        """Yield the usual ways to get a budget that allows one eviction, the smallest first."""
+        """Yield Helm values that may produce a budget that allows one eviction, the smallest change first.
+
+        For each likely section of the values, the budget is first only switched on, and then also given a limit.
+        """
         spec = self.fix.patch.manifest["spec"]
         for path in islice(self.chart.candidates(_BUDGET_NAMES, self.key[2], self.template), MAX_CANDIDATES):
             current = value_at(self.chart.current, path)
@@ -271,6 +299,10 @@ class _Proof:
         return True
 
     def _first_proven(self, attempts: Iterator[Manifest], has_effect: Callable[[_Objects], bool], aim: str) -> Manifest:
+        """Render the chart with each of the `attempts`, and return the first values for which `has_effect` holds.
+
+        Values that make a YAML key appear twice are rejected. If none work, raise an `EditError` that mentions `aim`.
+        """
         renders_key_twice = False
         for values in attempts:
             self.repeated_keys = ()

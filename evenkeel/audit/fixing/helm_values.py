@@ -98,7 +98,10 @@ def read_chart(files: Mapping[str, bytes], release_values: Manifest) -> ChartVal
 def _chart_directories(
     files: Mapping[str, bytes], directory: str, prefix: FieldPath
 ) -> Iterator[tuple[str, FieldPath]]:
-    """Yield each chart with the path of its values, parents first."""
+    """Yield the directory of a chart and of each subchart, parents first, with the key path of its Helm values.
+
+    In `files`, subcharts are numbered: charts/0, charts/1 and so on. One with several aliases is yielded for each.
+    """
     yield directory, prefix
     dependencies = _load(files.get(f"{directory}/Chart.yaml")).get("dependencies")
     index = 0

@@ -80,7 +80,11 @@ class OverlayEditor:
         self._append("patches", {"path": self._create_patch(body).name})
 
     def add_resource(self, manifest: Manifest, beside: Path) -> None:
-        """Write a new object, into the directory of the file `beside` if that is below the kustomization."""
+        """Write a new object to a file, and add that file to the kustomization's `resources`.
+
+        The file goes next to `beside` if that directory belongs to this kustomization, and otherwise next to the
+        kustomization itself.
+        """
         is_own = beside.is_relative_to(self.file.parent) and kustomization.find_file(beside.parent) in (None, self.file)
         directory = beside.parent if is_own else self.file.parent
         file = self.draft.create(directory, file_stem(manifest), manifest, self._style())

@@ -57,7 +57,7 @@ def budget_template(template: str, line: int, spec: Manifest) -> str:
         EditError: The template has a form that can't be repeated.
     """
     lines = template.replace("\r\n", "\n").splitlines(keepends=True)
-    start = line - 1
+    start = line - 1  # moves up over the lines with only template actions, such as `{{- if }}`, which become `head`
     while start and re.fullmatch(_ACTION_LINES, lines[start - 1]):
         start -= 1
     head, body = "".join(lines[start : line - 1]).lstrip("\n"), "".join(lines[line - 1 :]).partition("\n---")[0]
@@ -72,6 +72,7 @@ def budget_template(template: str, line: int, spec: Manifest) -> str:
 
 
 def _depth(template: str) -> int:
+    """Return how many blocks, such as `if` and `range`, are still open at the end of the template text."""
     return len(_OPENING.findall(template)) - len(_CLOSING.findall(template))
 
 

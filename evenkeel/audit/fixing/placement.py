@@ -2,7 +2,7 @@
 
 A fix is written as close to the original manifest as possible, so that one edit serves several environments. It is
 never written to a layer that is shared with an environment that does not have the problem, nor to a layer that an outer
-layer would override.
+layer would override. The layers of an object are its manifest or chart (innermost) and the overlays that include it.
 """
 
 from __future__ import annotations
@@ -85,7 +85,11 @@ class Editor:
         return files
 
     def to_paste(self, fix: Fix) -> Fix:
-        """Return a fix that sets the parameters of an OpenShift Template instead of the fields that they stand for."""
+        """Return the fix in the form that the user has to apply by hand.
+
+        It differs only for an object of an OpenShift Template. Each field that a parameter of the template sets is
+        moved from the patch to `parameters`.
+        """
         template = None if fix.patch.new or helm_layer(fix.document) else self.draft.template_of(fix.document)
         if template is None:
             return fix
@@ -104,12 +108,17 @@ class Editor:
                 raise EditError(f"it is below {match[1]}/; name that directory to have it fixed")
 
     def _patch(self, fix: Fix, document: Document, body: Manifest) -> None:
+        """Apply the patch `body` to an object, in the innermost layer that may be edited. None is the manifest itself.
+
+        The search starts at the outermost overlay that already sets one of the fields, because that would override an
+        edit further in. If an edit fails, the next layer is tried, unless a variable sets the manifest's replicas.
+        """
         source = self.draft.source_of(document)
         editors = {layer: self._overlay(document, source, layer) for layer in _overlay_files(document)}
         setter = next((layer for layer, editor in reversed(editors.items()) if editor.sets(body)), None)
         layers: list[Path | None] = [None, *editors]
         if fix.key in self.overridden and editors:
-            self._unshared(fix, document, layers[-1:])
+            self._unshared(fix, document, layers[-1:])  # raises if the edit would affect other environments
             *_, outermost = editors.values()
             outermost.add_last_patch(_for_layer(body, outermost.target.content))
             return
@@ -164,7 +173,7 @@ class Editor:
         elif all(isinstance(step, str) for step in layer.path) and not _is_text(installer.content, layer.path):
             self._patch(fix, installer, with_value({}, layer.path, values))
         else:  # a patch would replace the whole list or text
-            self._unshared(fix, installer, [None])
+            self._unshared(fix, installer, [None])  # raises if the edit would affect other environments
             source = self.draft.source_of(installer)
             self.draft.edit_object(source, lambda content: _with_values(content, layer.path, values))
 
@@ -234,7 +243,8 @@ class Editor:
             for layer in layers
             if layer == outermost or any((layer or document.location.file).is_relative_to(p) for p in self.paths)
         ]
-        # Where there is no other place, a single pod is no obstacle to a budget or to spreading: they do nothing to it.
+        # A new budget or a spread constraint does not affect a workload with one pod. So if every layer is shared, try
+        # again, and ignore the uses that run one pod.
         is_for_several = fix.patch.new or value_at(fix.patch.manifest, SPREAD_CONSTRAINTS)
         indifferent = self._single_pods[document.location] if is_for_several and not adds_replicas(fix.patch) else set()
         for protected in (other_uses, other_uses - indifferent):
@@ -248,6 +258,7 @@ class Editor:
         raise EditError(f"{name} is also used by an environment that does not have this problem")
 
     def _overlay(self, document: Document, source: SourceObject, file: Path) -> OverlayEditor:
+        """Return an editor for the kustomization `file`, aimed at the object as the next inner layer emits it."""
         files = _overlay_files(document)
         index = files.index(file)
         received = self._built(files[index - 1].parent, document) if index else None
@@ -286,7 +297,10 @@ def _use(environment: str, document: Document) -> _Use:
 
 
 def _same_change(first: Fix, second: Fix) -> bool:
-    """The remedy for a second pod has a precondition in only those environments that lack evidence for it."""
+    """Return whether two fixes make the same change.
+
+    Fixes that add a pod are also compared by their patches, because their remedies can be worded differently.
+    """
     is_same_patch = first.patch.manifest["spec"] == second.patch.manifest["spec"]
     return first.cause.remedy == second.cause.remedy or (adds_replicas(first.patch) and is_same_patch)
 

@@ -152,6 +152,7 @@ def _changed_environments(before: State, after: State) -> list[Environment]:
 
 
 def _charts_to_release(copy: Workspace, environments: Sequence[Environment]) -> dict[Path, list[str]]:
+    """Return each edited chart with the environments that get the edit only after a new version is released."""
     names: dict[Path, list[str]] = {}
     for environment in environments:
         layers = filter(None, map(helm_layer, environment.documents.values()))
@@ -166,7 +167,10 @@ def _takes_edit_by_version(layer: HelmValues, edited: Iterable[Path]) -> bool:
 
 
 def _stands_alone(path: Path) -> bool:
-    """Return whether a path is a file that needs no other. Its directory, such as a home directory, may be huge."""
+    """Return whether a path is a manifest file that can be rendered without any other file.
+
+    Such a file is copied alone, because its directory, such as a home directory, may be huge.
+    """
     if not path.is_file() or path.is_symlink() or directory_if_definition(path) != path:
         return False
     if kustomization.find_file(path.parent):

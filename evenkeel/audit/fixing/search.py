@@ -4,6 +4,9 @@ All fixes are first tried together, because every trial has to render the reposi
 worse, the fixes of the objects that are suspected of causing it are removed, and the rest is tried again. If no object
 is suspected, the set is split in half. When time gets short, the objects whose fixes look good are tried and accepted
 first, so that reaching the time limit does not leave an empty diff.
+
+A "trial" is a set of fixes that are written and audited together. A "subject" is the object of one environment that a
+fix is for.
 """
 
 from __future__ import annotations
@@ -26,7 +29,10 @@ from evenkeel.model.impact import remedies
 from evenkeel.sources.model import Location, Overlay
 
 _HURRY_AFTER_SHARE = 0.2
-"""The share of the time limit after which that is done. It costs more trials, and may part fixes that help together."""
+"""The share of the time limit after which promising fixes are accepted first.
+
+That costs more trials, and may separate fixes that help only together.
+"""
 
 
 @dataclass
@@ -70,7 +76,10 @@ class Search:
         return self._values_finder.substitutes
 
     def run(self) -> None:
-        """Accept fixes until a pass accepts none. A second run would repeat that pass, so it changes nothing."""
+        """Try all remaining fixes in passes, until a pass accepts none or the time is up.
+
+        Rejected fixes are tried again in each pass, because they may work now that others have been accepted.
+        """
         accepted = -1
         while accepted < len(self.applied) and self._has_time():
             accepted = len(self.applied)
@@ -78,7 +87,7 @@ class Search:
             self.rejected, self.to_paste = {}, []
             selected = (fix for fix in _all_fixes(self.state) if self._is_asked_for(fix))
             self._settle(list(dict.fromkeys(fix.key.subject for fix in selected)))
-            if self.timed_out:  # this pass did not reach all that the one before had left out
+            if self.timed_out:  # keep the previous pass's results for the fixes that this one did not reach
                 self.rejected = earlier_reasons | self.rejected
                 self.to_paste += [fix for fix in earlier_to_paste if fix.key not in self.applied]
 
@@ -157,7 +166,11 @@ class Search:
             subjects = [subject for subject in subjects if subject not in first_half]
 
     def _objections(self, trial: _Trial) -> dict[FixKey, str] | None:
-        """Return the fixes to leave out in the next trial, with the reasons, or None if there is no suspect."""
+        """Return the fixes to leave out of the next trial, with the reasons. If there are none, the trial can be kept.
+
+        One fix is left out for each object that is suspected of making something worse or, if nothing got worse, that
+        improved nothing. Return None if something got worse and no object is suspected.
+        """
         edited = {key.subject for key in trial.files}
         regressions = list(verification.regressions(self.state, trial.state))
         blamed: dict[EnvironmentObject, Regression] = {}
@@ -175,11 +188,15 @@ class Search:
         return dict(self._culprit(trial, subject, regression) for subject, regression in blamed.items())
 
     def _culprit(self, trial: _Trial, subject: EnvironmentObject, regression: Regression) -> tuple[FixKey, str]:
-        """Return the fix that added a faulty object, or else the one that the later fixes of the subject build on."""
+        """Return which of the subject's fixes to reject for a regression, and the reason to show.
+
+        If the regression is in a new object, it is the fix that added an object. Otherwise it is the subject's first
+        fix. If another of its fixes could not be written, the reason mentions that first.
+        """
         fixes = [fix for fix in trial.fixes if fix.key.subject == subject]
         culprit = next((fix for fix in fixes if fix.patch.new and regression.in_new_object), fixes[0])
         obstacles = [failure for key, failure in trial.failures.items() if key.subject == subject]
-        obstacles.sort(key=lambda failure: "budget" in failure)  # spread pods often do without one
+        obstacles.sort(key=lambda failure: "budget" in failure)  # last, because spread pods often need no budget
         place = "" if regression.environment in ("", subject.environment) else f"in {regression.environment}, "
         reason = place + regression.message
         return culprit.key, f"{obstacles[0]}, and without that, {reason}" if obstacles else reason
@@ -250,7 +267,11 @@ def _edits_chart_defaults(fix: Fix) -> bool:
 
 
 def _may_share(earlier: Fix, fix: Fix, files: Sequence[Path]) -> bool:
-    """Return whether the files that were edited for one use of a manifest may also be those of the other."""
+    """Return whether editing `files` for the `earlier` fix may have made `fix` too.
+
+    Both have the same remedy and come from the same place in a manifest or template. The edit may reach `fix` if it
+    changed that manifest, an overlay of `fix` or the defaults of the chart, or if it added a template to the chart.
+    """
     if (earlier.environment, earlier.document.layers) == (fix.environment, fix.document.layers):
         return False  # two objects of one List or chart
     directories = {layer.directory for layer in fix.document.layers if isinstance(layer, Overlay)}

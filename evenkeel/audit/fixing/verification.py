@@ -51,7 +51,11 @@ class Improvement:
 
 
 def improvements(before: State, after: State) -> Iterator[Improvement]:
-    """Yield the cells that are better after the change. A cell that is or was unknown is never among them."""
+    """Yield the cells that are better after the change. A change from or to unknown is not better by itself.
+
+    A cell is also yielded, as `hidden`, if requests are no longer sent to the service's own stopped pods, but the
+    outage of a dependency (`chain`) keeps the cell from improving.
+    """
     for name in (name for name in before if name in after):
         cells = {(row.name, cell.scenario): cell for row in after[name].rows for cell in row.cells}
         for row, old in [(old_row, cell) for old_row in before[name].rows for cell in old_row.cells]:
@@ -86,6 +90,11 @@ def is_changed(before: Audited, after: Audited) -> bool:
 
 
 def _specs(audited: Audited) -> dict[str, Any]:
+    """Return a comparable form of each object, by reference.
+
+    An object from a plain manifest is compared whole. Of a rendered one, only the spec is kept, without what a chart
+    may fill at random: annotations, labels and variables. Rendered Jobs and Pods are left out.
+    """
     documents = audited.environment.documents
     objects = (obj for objects in audited.environment.snapshot.objects.values() for obj in objects)
     plain = {o.reference: repr(msgspec.structs.replace(o, line=0)) for o in objects if o.reference not in documents}
@@ -131,7 +140,7 @@ def _new_gaps(before: Audited, after: Audited) -> Iterator[tuple[str, list[str]]
 
 
 def _new_duplicate_keys(before: Audited, after: Audited) -> Iterator[tuple[str, list[str]]]:
-    """The audit reads the last value of such a key, but stricter programs reject the whole object."""
+    """Yield a message for each object that now has a YAML key twice. Strict programs would reject such an object."""
     for reference, document in after.environment.documents.items():
         old = before.environment.documents.get(reference)
         if keys := document.duplicate_keys - (old.duplicate_keys if old else frozenset()):
@@ -144,6 +153,7 @@ def _harms(before: Audited, after: Audited) -> Iterator[tuple[str, list[str]]]:
 
 
 def _new_findings(before: Audited, after: Audited) -> Iterator[tuple[str, list[str]]]:
+    """Yield a message for each new failing finding, with the suspects: its object and all others of the same name."""
     known = {(c.id, f.object, f.field_key) for c in before.run.controls for f in c.findings if not f.advice}
     for control in after.run.controls:
         for finding in control.findings:

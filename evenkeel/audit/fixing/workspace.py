@@ -77,13 +77,14 @@ def read_if_present(file: Path) -> bytes | None:
 
 @contextmanager
 def copy_repository(root: Path, copied: Sequence[Path], audited: Sequence[Path]) -> Iterator[Workspace]:
-    """Yield a copy of files or directories below `root`, and remove it afterwards.
+    """Yield a temporary workspace with the `copied` files or directories below `root`, and remove it afterwards.
 
     Raises:
         OSError: Something in the `audited` paths can't be read. Elsewhere, that is left out.
     """
     with tempfile.TemporaryDirectory(prefix="evenkeel-fix-") as temporary:
-        # GitOps resources are recognized as local by the name of the root and by its remotes.
+        # The copy gets the same directory name and Git remotes, because those show which Flux and Argo CD resources
+        # refer to this repository.
         workspace = Workspace(root, Path(temporary).resolve() / (root.name or "root"))
         (workspace.root / ".git").mkdir(parents=True)
         projects = map(origins.project_path, origins.remote_urls(Repository(root)))
@@ -103,7 +104,7 @@ def _copy(workspace: Workspace, path: Path, audited: Sequence[Path]) -> None:
     """
     target = workspace.root / path.relative_to(workspace.original)
     if path == workspace.root.parent or (os.path.lexists(target) and path != workspace.original):
-        return
+        return  # this is the temporary directory itself, or was already copied
     target.parent.mkdir(parents=True, exist_ok=True)
     if path.is_symlink():
         destination = Path(os.path.realpath(path))

@@ -103,7 +103,10 @@ def _replace_files(root: Path, changes: Sequence[FileChange]) -> None:
 
 
 def _finish(root: Path, entries: Sequence[_Entry], *, roll_back: bool) -> None:
-    """Remove the staged files and the journal. A rollback needs no free space, and keeps what a user has edited."""
+    """Remove the temporary files and the journal. With `roll_back`, first undo the changes.
+
+    Backups are restored by renaming, which needs no free space. A file that a user has edited since is left as it is.
+    """
     for entry in entries:
         file = root / entry.path
         if roll_back and _has_new_content(root, entry):
@@ -141,7 +144,10 @@ def _check_unchanged(root: Path, change: FileChange) -> None:
 
 
 def _stage(staged: Path, content: bytes, file: Path) -> None:
-    """Write a copy with the owner and mode of `file`. If that is new and root writes, it belongs with its directory."""
+    """Write `content` to the temporary file `staged`, with the owner and mode of `file`, which it is to replace.
+
+    If `file` does not exist yet and the command runs as root, the owner of its directory is used.
+    """
     if not file.exists():
         _create(staged, content)
         if os.geteuid() == 0:
@@ -171,7 +177,7 @@ def _create(file: Path, content: bytes, mode: int = 0o666) -> None:
 
 @contextmanager
 def _exclusively(root: Path) -> Iterator[None]:
-    """Wait for any other write to the repository, whose journal would look like that of a killed one."""
+    """Lock the repository for the block, so that the journal of a running write is not taken for a killed one's."""
     descriptor = work_tree.open_file(root, os.O_RDONLY)
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX)

@@ -68,12 +68,16 @@ def rewrite(text: str, new: Any) -> str:
 
 @dataclass(frozen=True)
 class _Editor:
-    """Computes the splices for one document. `key` is the key of a node whose parent is a mapping in block style."""
+    """Computes the splices (replacements of text) for one document.
+
+    A `key` argument is the key of the node if its parent is a mapping in block style, and None otherwise.
+    """
 
     text: str
     style: yaml_style.Style
 
     def update(self, node: Node, key: Node | None, old: Any, new: Any) -> Iterator[_Splice]:
+        """Yield the splices that change the data at `node` from `old` to `new`, entry by entry where possible."""
         if old == new:
             return
         if node.children and isinstance(old, dict) and isinstance(new, dict) and self._can_update(node, old, new):
@@ -159,6 +163,7 @@ class _Editor:
             yield _Splice(node.children[-1].end, node.children[-1].end, separator + prefix + formatted)
 
     def _replace_literal(self, node: Node, new: str) -> _Splice:
+        """Return the splice that replaces the lines of a `|` string, and keeps their indentation."""
         start = line_end(self.text, node.start)
         first_line = re.search(r"\n( *)\S", self.text[start : node.end])
         if first_line is None:

@@ -60,6 +60,7 @@ def parse(text: str) -> Node | None:
 
 
 def _build(text: str, event: Any, stream: Iterator[Any]) -> Node:
+    """Return the node that starts with the parser's `event`. The events of its children are taken from `stream`."""
     start, end = event.start_mark.index, event.end_mark.index
     if isinstance(event, events.AliasEvent):
         return Node("alias", start, end)
@@ -70,7 +71,7 @@ def _build(text: str, event: Any, stream: Iterator[Any]) -> Node:
     while not isinstance(event := next(stream), events.CollectionEndEvent):
         child = _build(text, event, stream)
         if child.start == child.end and kind == "mapping" and len(node.children) % 2:
-            child.start = child.end = text.find(":", node.children[-1].end) + 1  # an omitted value
+            child.start = child.end = text.find(":", node.children[-1].end) + 1  # an empty value: after the colon
         node.children.append(child)
     node.end = node.children[-1].end if node.is_block else event.end_mark.index
     return node

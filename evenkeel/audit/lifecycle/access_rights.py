@@ -24,7 +24,7 @@ ESCALATING_API_GROUPS = frozenset(
 class UnrestrictedBinding(NamedTuple):
     """A role binding that grants everything, or enough to escalate to it.
 
-    `extent` says what it grants, and is empty if its role was not found. `path` and `value` are the evidence.
+    `unrestricted_extent` says what it grants, or is empty if its role was not found. `path` and `value` are evidence.
     """
 
     binding: RoleBinding | ClusterRoleBinding
@@ -48,6 +48,10 @@ def unrestricted_extent(rule: PolicyRule) -> str:
 
 
 def _check_grant(grant: Grant, live: bool) -> UnrestrictedBinding | None:
+    """Return the binding with its evidence if its role is or may be unrestricted, and otherwise None.
+
+    In a `live` cluster, a missing role grants nothing. In manifests, it may be defined elsewhere, with any rules.
+    """
     binding, role = grant
     kind = binding.role_ref.kind
     name = binding.role_ref.name
@@ -76,5 +80,6 @@ def unrestricted_bindings(workload: Workload) -> list[UnrestrictedBinding]:
     cluster.
     """
     by_account = workload.snapshot.derive(_bindings_by_account)
+    # A binding can name this account, all accounts of its namespace, or all accounts ("").
     subjects = ((workload.namespace, workload.spec.effective_service_account), workload.namespace, "")
     return [binding for subject in subjects for binding in by_account.get(subject, ())]

@@ -55,7 +55,8 @@ def has_mutable_revision(source: dict[str, Any], mutable_globs: Iterable[str]) -
     if "{{" in revision or is_placeholder(revision):
         return False  # an ApplicationSet's generator or a substitution decides
     is_oci = text(source, "repoURL").startswith("oci://") or "://" not in (text(source, "repoURL") or "://")
-    if text(source, "chart") and not is_oci:  # an index also resolves `1.2` to its latest patch; a registry has tags
+    # A Helm repository resolves even `1.2` to its latest patch release. In an OCI registry, that would be a plain tag.
+    if text(source, "chart") and not is_oci:
         return not (_EXACT_VERSION.match(revision) or _BUILD_NUMBER.fullmatch(revision))
     return bool(_VERSION_RANGE.search(revision)) or any(fnmatchcase(revision, glob) for glob in mutable_globs)
 

@@ -141,7 +141,10 @@ def _sentinel_flags(software: Software) -> list[bool]:
 
 
 def _check_redis(software: Software, has_sentinel: bool, redis_pods: int, expect: Expect) -> None:
-    """Check one Redis workload. `has_sentinel` and `redis_pods` describe its whole namespace."""
+    """Check that one Redis workload can fail over, as a Redis Cluster or through Sentinel, and limits its memory.
+
+    `has_sentinel` and `redis_pods` describe its whole namespace.
+    """
     workload = software.workload
     config = configuration_text(workload)
     count = workload.effective_replicas
@@ -163,7 +166,8 @@ def _check_redis(software: Software, has_sentinel: bool, redis_pods: int, expect
         )
     elif mode or _REPLICA_OF.search(config):
         message = "no Sentinel in its namespace, so there is no failover"
-        is_replica = mode in ("slave", "replica") and redis_pods > count  # reported once, for its master
+        # A workload of replicas passes, because the missing Sentinel is reported for the workload of their master.
+        is_replica = mode in ("slave", "replica") and redis_pods > count
         expect.present(
             workload,
             is_replica,

@@ -164,7 +164,8 @@ def check_plain_workloads(workloads: Workloads, expect: Expect) -> None:
         (software, configuration_text(software.workload))
         for software in find_without_operator(workloads.all(), products)
     ]
-    voters: Counter[str] = Counter()  # of MongoDB's replica sets, by namespace: an arbiter is a workload of its own
+    # The members of MongoDB replica sets are added up by namespace, because an arbiter runs as a separate workload.
+    voters: Counter[str] = Counter()
     for software, config in configured:
         if products[software.name] is MONGODB and _REPLICA_SET.search(config):
             voters[software.workload.namespace] += software.workload.effective_replicas

@@ -33,7 +33,10 @@ _MAX_CANDIDATES = 500  # whose context is read
 
 @dataclass
 class _Inputs:
-    """The files of the work tree that make an object, and where its own document starts in the old and the new text."""
+    """The files and charts of the work tree that produce an object.
+
+    `documents` has the file and line of the object's own YAML document, before (False) and after (True) the change.
+    """
 
     files: set[Path] = field(default_factory=set)
     charts: set[Path] = field(default_factory=set)
@@ -65,6 +68,7 @@ def attribute(difference: Difference, edits: ObjectEdits, lines: Sequence[Change
 
 
 def _inputs(reference: str, edits: ObjectEdits, tree: BaseTree) -> _Inputs:
+    """Return the files that produce an object, in the base and in the work tree, as paths in the work tree."""
     inputs = _Inputs()
     sides = zip((False, True), (tree.root, tree.work_tree), edits.environments, edits.objects, strict=True)
     for is_new, root, environment, objects in sides:
@@ -75,6 +79,7 @@ def _inputs(reference: str, edits: ObjectEdits, tree: BaseTree) -> _Inputs:
         document = environment.documents.get(reference)
         for layer in document.layers if document else ():
             files = {tree.in_work_tree(path) for path in _layer_files(Repository(root), layer)}
+            # An overlay lists the object's own file too, but in that file only the object's own document is an input.
             inputs.files |= files - {own_file} if isinstance(layer, Overlay) else files
             inputs.charts |= {tree.in_work_tree(layer.chart)} if isinstance(layer, HelmValues) else set()
     return inputs
@@ -88,7 +93,10 @@ def _layer_files(repository: Repository, layer: HelmValues | Overlay) -> Iterato
 
 
 def _likeliest_line(edit: ObjectEdit, inputs: _Inputs, lines: Sequence[ChangedLine]) -> ChangedLine | None:
-    """Return the changed line that most likely caused the `edit` of an object, or None if no line is related to it."""
+    """Return the changed line that most likely caused the `edit` of an object, or None if no line is related to it.
+
+    Lines that resemble the edit rank first, and among them those in the object's inputs. The other criteria break ties.
+    """
     words = _words(edit, inputs)
     ranked = []
     for line in nlargest(
@@ -99,9 +107,9 @@ def _likeliest_line(edit: ObjectEdit, inputs: _Inputs, lines: Sequence[ChangedLi
         if resemblance or is_input:
             context = _context(line)
             resemblance += any(word in context for word in words)
-            names = sum(word in context for word in re.findall(r"[a-z0-9]+", edit.reference.rpartition("/")[2]))
+            name_matches = sum(word in context for word in re.findall(r"[a-z0-9]+", edit.reference.rpartition("/")[2]))
             is_own = inputs.is_own(line) and not edit.path
-            ranked.append(((resemblance > 0, is_input, is_own, resemblance, names, line.is_added), line))
+            ranked.append(((resemblance > 0, is_input, is_own, resemblance, name_matches, line.is_added), line))
     return max(ranked, key=lambda pair: pair[0])[1] if ranked else None
 
 
@@ -115,11 +123,13 @@ def _words(edit: ObjectEdit, inputs: _Inputs) -> list[str]:
 
 
 def _resemblance(edit: ObjectEdit, words: Sequence[str], line: ChangedLine) -> int:
+    """Return a score for a changed line: 2 if it has the edit's value, and 2 more if it has one of the `words`."""
     value: Any = edit.new if line.is_added else edit.old
     content = line.text.lower()
     has_value = bool(text(value)) and text(value).lower() in re.findall(r"(?<=[:=])\s*[\"']?([^\s\"',}\]]+)", content)
     if not edit.path and line.is_added == (edit.new is None):
-        return int(any(word in content for word in words))  # a switch may be flipped by a line in either direction
+        # An added line can remove an object, as `enabled: false` does, and a deleted line can add one. It scores less.
+        return int(any(word in content for word in words))
     return 2 * has_value + 2 * any(word in content for word in words)
 
 

@@ -73,6 +73,8 @@ class BaseTree:
     def discover(self, paths: Sequence[Path], options: RenderOptions) -> list[Environment]:
         """Return the environments that these paths of the checkout had in the base. A path that is new has none.
 
+        The baseline file is not applied to them (`has_debt`), so their audits show all failures of the base.
+
         Raises:
             OSError: The base can't be read.
             LimitError: It exceeds a limit.
@@ -125,7 +127,8 @@ def _checkout(path: Path) -> Path:
 
 
 def _export(history: History, commit: str, directory: Path) -> Path:
-    # GitOps resources are recognized as local by the name of the root and by its remotes and refs.
+    # The copy gets the checkout's directory name, remotes and refs, because those show which Flux and Argo CD resources
+    # refer to this repository.
     root = directory / commit[:12] / (history.work_tree.name or "root")
     history.export(commit, root)
     (root / ".git").write_text(f"gitdir: {git_directories(history.work_tree)[0]}\n")
@@ -146,7 +149,10 @@ def _digest(file: Path) -> bytes | None:
 
 
 def _copy_built_dependencies(tree: BaseTree, tracked: set[str]) -> None:
-    """Give the base the archives of `helm dependency build`. Otherwise, all that they install would count as new."""
+    """Copy the untracked archives that `helm dependency build` left in the checkout into the same charts of the base.
+
+    Otherwise, everything that they install would count as new.
+    """
     base, checkout = Repository(tree.root), Repository(tree.work_tree)
     for chart_file in list(tree.root.rglob("Chart.yaml")):
         for archive in tree.in_work_tree(chart_file.parent).glob("charts/*.tgz"):

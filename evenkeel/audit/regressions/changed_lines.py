@@ -76,6 +76,7 @@ def _compare(file: Path, old: list[str], new: list[str]) -> Iterator[ChangedLine
         for index in added:
             yield line(new, index, index + 1, is_added=True, edit="changed", document_start=new_starts[index])
         for index in deleted:
+            # Point to the new line that replaces this one, or else to the last line before the deletion.
             number = min(added.start + index - deleted.start + 1, added.stop) or 1
             yield line(
                 old,
@@ -115,11 +116,14 @@ def _hunks(old: list[str], new: list[str]) -> Iterator[tuple[range, range]]:
 
 
 def _anchors(old: list[str], new: list[str]) -> list[tuple[int, int]]:
-    """Return the indices of the most lines that each text has once and in the same order, as in a patience diff."""
+    """Return the (old, new) indices of lines that occur once in each text, as in a patience diff.
+
+    The result is the longest sequence of such lines that has the same order in both texts.
+    """
     in_old, in_new = Counter(old), Counter(new)
     new_index = {line: index for index, line in enumerate(new) if in_old[line] == in_new[line] == 1}
-    ends: list[tuple[int, int]] = []  # of the best sequence of each length
-    previous: dict[tuple[int, int], list[tuple[int, int]]] = {}
+    ends: list[tuple[int, int]] = []  # for each length, the last pair of the sequence that ends earliest in `new`
+    previous: dict[tuple[int, int], list[tuple[int, int]]] = {}  # the pair before each in its sequence, if there is one
     for pair in ((index, new_index[line]) for index, line in enumerate(old) if line in new_index):
         length = bisect_left(ends, pair[1], key=lambda end: end[1])
         previous[pair] = ends[max(0, length - 1) : length]

@@ -57,10 +57,12 @@ def compare(
     new_gaps = [gaps.new_gap(gap, lines) for gap in added_gaps]
     edited_gaps = list(gaps.edited_gaps(known_gaps, lines, edits, tree, strict=new.run.strict))
 
-    abandoned = services.abandoned_services(old, new) if old and not new_gaps else {}  # its pods may only be unread
+    # With a new gap, a Service that seems to have lost its pods may have them in the unread input.
+    abandoned = services.abandoned_services(old, new) if old and not new_gaps else {}
     of_services = list(services.service_differences(old_run, new, abandoned))
     of_findings = _without_remaining_causes(findings.finding_differences(old_run, new.run), of_services, new.run)
-    reasons = {gap.reason for gap in current_gaps}  # a manifest that can't be decoded is also a finding
+    # A manifest that can't be decoded is both a gap and a finding. Keep only the gap.
+    reasons = {gap.reason for gap in current_gaps}
     distinct = [difference for difference in of_findings if not any(reason in difference.message for reason in reasons)]
     differences = _merge_causes(of_services, distinct)
     if new_gaps:  # What seems to be better or gone may only be unread.
@@ -138,8 +140,9 @@ def with_former_sources(
 ) -> list[EnvironmentComparison]:
     """Return `comparisons` with the failures that occur only if an environment is still deployed as in the base.
 
-    `former` is the comparison of that environment when it is rendered from the sources that the base used. With
-    `only_services`, only the failures of the base's services that got worse are added.
+    A change may declare other sources for an environment, while the deployment job keeps using the old ones. `former`
+    is the comparison for that case, and `old` is the environment's audit in the base. With `only_services`, only the
+    failures of the base's services that got worse are added.
     """
     failures = [difference for difference in former.differences if difference.fails]
     if only_services:
@@ -261,6 +264,7 @@ def _failing_cells(service: Difference) -> int:
 
 
 def _as_possibly_moved(difference: Difference) -> Difference:
+    """Turn the removal of a service (a neutral difference) into a failure, because it may have moved into a gap."""
     if difference.direction is not Direction.NEUTRAL:
         return difference
     message = f"{difference.subject} is gone, and may have moved into what can't be evaluated"

@@ -33,7 +33,7 @@ def unsupported_assumptions(change: Change, new: Environment, edits: ObjectEdits
 
 
 def _new_hooks(old: Environment, new: Environment, edits: ObjectEdits) -> Iterator[Difference]:
-    """An upgrade deletes what has left the release, and a hook is no part of it."""
+    """Yield a failure for each object that becomes a Helm hook. It leaves the release, so an upgrade deletes it."""
     released = {name for name, document in old.documents.items() if not document.is_hook}
     for name, obj in edits.objects[1].items():
         if name in released and name in new.documents and new.documents[name].is_hook:
@@ -41,20 +41,25 @@ def _new_hooks(old: Environment, new: Environment, edits: ObjectEdits) -> Iterat
 
 
 def _restrictions_set_apart(change: Change, new: Environment) -> Iterator[Difference]:
-    """A new environment in a directory of plain manifests may be applied with them, and restrict their workloads."""
+    """Yield a failure for each restriction in a new environment that may also hit another environment's workloads.
+
+    A restriction is a NetworkPolicy, a quota, a LimitRange or a disruption budget. It is reported if its file is in or
+    below a directory of the other's plain manifests, so that kubectl applies both, and if the other has a workload in
+    its namespace that the new environment lacks.
+    """
     files = plain_files([new]).intersection(change.tree.changed_files)
     objects = objects_by_reference(new)
     restrictions = [
         obj for obj in objects.values() if isinstance(obj, _Restriction) and Path(obj.file).absolute() in files
     ]
     for old in change.earlier.values() if restrictions else ():
-        applied = {change.tree.in_work_tree(file).parent for file in plain_files([old])}
+        applied_directories = {change.tree.in_work_tree(file).parent for file in plain_files([old])}
         before = (obj for obj in objects_by_reference(old).values() if isinstance(obj, _Workload))
         left_out = {
             obj.namespace: obj.reference for obj in before if not _has_same_pods(obj, objects.get(obj.reference))
         }
         for obj in restrictions:
-            if obj.namespace in left_out and not applied.isdisjoint(Path(obj.file).absolute().parents):
+            if obj.namespace in left_out and not applied_directories.isdisjoint(Path(obj.file).absolute().parents):
                 problem = f"is audited apart from {left_out[obj.namespace]}, but kubectl applies them together"
                 yield _failure(obj, problem, "give the new environment a directory beside the other, or a namespace")
 

@@ -20,11 +20,11 @@ def counted_findings(run: Run | None) -> Iterator[tuple[Control, Finding]]:
 
 
 def finding_differences(old_run: Run | None, new_run: Run) -> Iterator[Difference]:
-    """Yield the findings that count only now, and those that are gone although their control was evaluated."""
+    """Yield the failing findings that are new, and those that are gone although their control was evaluated."""
     known = Counter(_key(control, finding) for control, finding in counted_findings(old_run))
     for control, finding in counted_findings(new_run):
         known[_key(control, finding)] -= 1
-        # A test that fails in the base too still fails the check: what it should find goes unnoticed.
+        # A user's own test is reported even if it failed in the base, because it can't detect anything while it fails.
         if known[_key(control, finding)] < 0 or control.layer == TESTS_LAYER:
             yield _difference(control, finding, Direction.WORSE)
     remaining = {_key(control, finding) for control in new_run.controls for finding in control.findings}

@@ -45,7 +45,10 @@ def all_gaps(environment: Environment, run: Run, tree: BaseTree) -> list[Coverag
 def split_by_age(
     old_gaps: Sequence[CoverageGap], gaps: Sequence[CoverageGap], moved: Collection[str] = ()
 ) -> tuple[list[CoverageGap], list[CoverageGap]]:
-    """Return the gaps that are new, and those that the base has too, whichever of the `moved` paths they name."""
+    """Return the gaps that are new, and those that the base has too.
+
+    The `moved` paths are ignored in the comparison, so that moving a source does not make its gaps new.
+    """
     remaining = Counter(_key(gap, moved) for gap in old_gaps)
     new: list[CoverageGap] = []
     known: list[CoverageGap] = []
@@ -74,8 +77,8 @@ def new_gap(gap: CoverageGap, lines: Sequence[ChangedLine]) -> Difference:
 def edited_gaps(
     known: Sequence[CoverageGap], lines: Sequence[ChangedLine], edits: ObjectEdits, tree: BaseTree, *, strict: bool
 ) -> Iterator[Difference]:
-    """Yield the gaps of the base that the change edits. They fail if `strict`."""
-    # A change to an overlay that changes nothing that was rendered is meant for what was not.
+    """Yield a difference for each gap that the base has too and that the change edits. It fails if `strict` is set."""
+    # If an overlay was edited but no rendered object changed, the edit is taken to be for a gap that it includes.
     overlays = _changed_overlays(edits.environments[1], lines, tree) if known and edits.is_empty else {}
     for gap in known:
         through_overlay = overlays.get(Path(gap.file)) if gap.kinds != GENERATED_KINDS else None
@@ -85,9 +88,10 @@ def edited_gaps(
 
 
 def _key(gap: CoverageGap, moved: Collection[str]) -> tuple[str, ...]:
-    """An error that moves to another line is the same gap. So is one in another order, which Helm varies by itself.
+    """Return a key by which a gap is recognized before and after a change.
 
-    Another version of what is not fetched is an edit of its gap.
+    It ignores line and column numbers, the `moved` paths, and the order of the words in the reason, which Helm varies.
+    It also ignores versions in the name, so that upgrading something that is not fetched does not make a new gap.
     """
     reason = re.sub(r"(?<=:)\d+|(?<=line )\d+|(?<=column )\d+", "", gap.reason)
     name = gap.name
@@ -99,7 +103,7 @@ def _key(gap: CoverageGap, moved: Collection[str]) -> tuple[str, ...]:
 def _changed_overlays(
     environment: Environment, lines: Sequence[ChangedLine], tree: BaseTree
 ) -> dict[Path, ChangedLine]:
-    """Return a changed line of an overlay of the environment, by each file that the overlay includes."""
+    """Map each file that an edited overlay of the environment includes to a changed line of that overlay."""
     layers = (layer for document in environment.documents.values() for layer in document.layers)
     first_lines = {line.file: line for line in reversed(lines)}
     changed: dict[Path, ChangedLine] = {}
@@ -114,7 +118,7 @@ def _changed_lines(gap: CoverageGap, lines: Sequence[ChangedLine]) -> Iterator[C
     """Yield the changed lines in the files of a gap. Those in a file that its reason names come first."""
     if not gap.file:
         return
-    if gap.kinds == GENERATED_KINDS:  # the rest of its kustomization is evaluated
+    if gap.kinds == GENERATED_KINDS:  # only one file of a ConfigMap or Secret generator is unread, and names the gap
         yield from (line for line in lines if line.file.as_posix().endswith(f"/{gap.name}"))
         return
     path = Path(gap.file)
@@ -136,6 +140,7 @@ def _lines_of_object(number: int, lines: Sequence[ChangedLine]) -> Iterator[Chan
     inside = [line for line in lines if line.number - 1 in own]
     yield from sorted(inside, key=lambda line: (line.number < number, abs(line.number - number)))
     words = set(re.findall(r"[\w.-]+", "\n".join(current[own.start : own.stop])))
+    # Take one changed line from each old and each new document.
     for line in {(line.is_added, line.document_start): line for line in lines}.values():
         document = _document(line.lines, line.index)
         names = set(_NAME.findall("\n".join(line.lines[document.start : document.stop]))[:1])

@@ -47,7 +47,7 @@ class ObjectEdit:
 
 
 class ObjectEdits:
-    """The objects of one environment before and after the change."""
+    """The objects of one environment before and after the change. `environments` and `objects` are (old, new) pairs."""
 
     def __init__(self, old: Environment | None, new: Environment) -> None:
         self.environments = old, new

@@ -62,6 +62,6 @@ def _contents(environment: Environment) -> set[str]:
 
 
 def _identical_documents(new: Environment, old: Environment) -> int:
-    """Overlays of one base have the same objects, and differ only in their content."""
+    """Return how many objects have the same content in both. This tells apart overlays that have the same objects."""
     shared = new.documents.keys() & old.documents.keys()
     return sum(new.documents[reference].content == old.documents[reference].content for reference in shared)

@@ -35,7 +35,7 @@ def service_differences(old_run: Run | None, new: Audited, abandoned: Mapping[st
     a Service. `abandoned` maps the Services that have lost all their pods to the reason.
     """
     old_rows, new_rows = rows_by_name(old_run), rows_by_name(new.run)
-    matrix_counts = new.run.matrix is not None and new.run.matrix.evaluated  # otherwise no difference fails
+    can_fail = new.run.matrix is not None and new.run.matrix.evaluated  # false if the verdict leaves the matrix out
     # A row is named after its first Service, which may change while its pods stay.
     by_workloads = {frozenset(row.workloads): row for row in old_rows.values() if row.workloads}
     still_served = {frozenset(row.workloads) for row in new_rows.values() if row.workloads and row.probed_as}
@@ -46,7 +46,7 @@ def service_differences(old_run: Run | None, new: Audited, abandoned: Mapping[st
         if row.down_reason and (not was_down or lost_waiver):
             message = f"{name} is down: {row.down_reason}"
             yield _with_cause(
-                _about_row(row, Direction.WORSE, message, fails=matrix_counts and not row.waived), row.down_cause
+                _about_row(row, Direction.WORSE, message, fails=can_fail and not row.waived), row.down_cause
             )
         elif was_down and not row.down_reason and any(cell.effect is not Effect.UNKNOWN for cell in row.cells):
             yield _about_row(row, Direction.BETTER, f"{name} is no longer down")
@@ -55,15 +55,14 @@ def service_differences(old_run: Run | None, new: Audited, abandoned: Mapping[st
             if old is not None and old.probed_as and not row.probed_as:
                 changes_by_direction.pop(Direction.BETTER, None)  # no request fails, because none arrives any more
             for direction, changes in changes_by_direction.items():
-                related = (old_rows if direction is Direction.BETTER else {}) | new_rows
-                yield _about_cells(row, direction, changes, related, counts=matrix_counts, is_new=old is None)
+                # An improvement is explained by its old cells, which may name a dependency that has since been removed.
+                dependency_rows = (old_rows if direction is Direction.BETTER else {}) | new_rows
+                yield _about_cells(row, direction, changes, dependency_rows, counts=can_fail, is_new=old is None)
 
     for name, why in abandoned.items():
         if not (name in new_rows and new_rows[name].probed_as):  # otherwise its row says that it is down
             row = old_rows.get(name) or Row(name=name)
-            yield _about_row(
-                row, Direction.WORSE, f"{name} goes down: its Service remains, but {why}", fails=matrix_counts
-            )
+            yield _about_row(row, Direction.WORSE, f"{name} goes down: its Service remains, but {why}", fails=can_fail)
 
     remaining = {name_as_row(obj) for obj in objects_by_reference(new.environment).values() if isinstance(obj, Service)}
     for name in sorted(old_rows.keys() - abandoned.keys()):

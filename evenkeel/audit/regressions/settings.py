@@ -1,7 +1,8 @@
 """Provides the base's policy, baseline, measured dependencies and custom controls, by which a change is judged.
 
 If the work tree's versions were used, a change could waive its own failures, or have the code of its own controls
-executed. Files outside the checkout can't be part of the change, so they are used as the caller gave them.
+executed. Files outside the checkout can't be part of the change, so they are used as the caller gave them. The
+"approved" version of a file is the one in the newest commit of the base branch.
 """
 
 from __future__ import annotations
@@ -104,9 +105,10 @@ class Settings:
 
 
 def under_review(environment: Environment, base: Environment | None) -> Environment:
-    """Return the environment to audit for a change.
+    """Return the environment to audit for a change, with the snapshot of its `base` attached (empty if it is new).
 
-    The base itself shows which failures are old. The baseline would also excuse the return of one that was fixed.
+    The baseline file applies (`has_debt`) only if the environment is new, or if it applies to the base too. Normally it
+    does not: the base shows which failures are old, and the baseline would also excuse a fixed failure that returns.
     """
     if base is None:
         return replace(environment, base=Snapshot({}, source="manifests"))
@@ -143,7 +145,7 @@ def _approved(tree: BaseTree, candidates: Sequence[Path]) -> Path | None:
     """Return the first of the paths that exists at the head of the base, or outside the checkout."""
     existing = next(filter(os.path.lexists, map(tree.at_head, candidates)), None)
     if existing is not None:
-        work_tree.resolve(existing)
+        work_tree.resolve(existing)  # raises if a link leads out of the repository
     return existing
 
 

@@ -1,7 +1,8 @@
 """Chooses and renders the environments of the work tree and of the base that a comparison needs.
 
 A change may edit the declared sources of an environment, but nothing shows that the deployment job was changed to
-match. As long as the sources that the base declares still exist, they are therefore audited too.
+match. As long as the sources that the base declares still exist, they are therefore audited too. They are called the
+"former" sources.
 """
 
 from __future__ import annotations
@@ -132,6 +133,10 @@ def _merged(proposed: Declaration, older: Declaration, approved: Declaration) ->
 def _discovered(
     tree: BaseTree, paths: Sequence[Path], patterns: Sequence[str], base: Repository, checkout: Repository
 ) -> Sides:
+    """Return the environments that are discovered from the files of the work tree and of the base.
+
+    If a selected environment has changed and now comes from other sources, its former sources are rendered too.
+    """
     current, earlier = discover(paths, checkout.options), tree.discover(paths, checkout.options)
     pairs = pair_environments(current, earlier)
     names = select_names([environment.name for environment in current], patterns)
@@ -204,6 +209,7 @@ class _Declared:
         """Return the names of the current environments that gate, which means that they can fail the run.
 
         For an existing environment, the base's policy decides. The change decides only for environments that it adds.
+        If the user has named environments with `--environment` (`is_asked_for`), all of them gate.
         """
         old, new = self.approved.environments, self.proposed.environments
         added = {
@@ -221,6 +227,11 @@ class _Declared:
             yield replace(assemble(name, []), rendered_from=rendering.describe(declared), gates=declared.gate)
 
     def _is_touched(self, name: str, places: set[Path]) -> bool:
+        """Return whether the change may affect an environment that may read the files and directories in `places`.
+
+        Besides a changed file there, any doubt counts: the environment may read the whole repository, the base lacks
+        one of its sources, it may read a generated file that Git ignores, or it had other `places` in the base.
+        """
         declared = self.approved.environments[name]
         in_base = replace(self.approved, repository=self.base)
         if self.proposed.repository.root in places or not all(map(in_base.has, declared.sources)):
@@ -233,14 +244,15 @@ class _Declared:
         return any(inputs.is_within(file, places) or file.suffix == ".tgz" for file in self.tree.changed_files)
 
     def _former(self, earlier: Sequence[Environment], successors: Mapping[str, str]) -> Iterator[FormerSources]:
+        """Yield each gating environment whose sources were changed, with what its former sources render now."""
         for before in (environment for environment in earlier if environment.gates):
             old = self.approved.environments[before.name]
             new = self.proposed.environments.get(successors.get(before.name, ""))
             # The neighbours say which namespaces and clusters of a shared source are audited elsewhere.
             neighbours = [*self.approved.environments.values(), *self.proposed.environments.values()]
             if after := _from_former_sources(before.name, old, new, self.proposed.repository, neighbours):
-                is_extended = new is not None and _is_same(old, _with_sources_of(old, new))
-                yield FormerSources(before, after, may_lack_additions=is_extended)
+                only_adds_sources = new is not None and _is_same(old, _with_sources_of(old, new))
+                yield FormerSources(before, after, may_lack_additions=only_adds_sources)
 
     def _source_changes(self, names: Sequence[str], successors: Mapping[str, str]) -> Iterator[Difference]:
         policy = self.proposed.policy
@@ -280,7 +292,10 @@ def _settings(environment: DeclaredEnvironment) -> set[tuple[str, object]]:
 
 
 def _is_same(first: DeclaredEnvironment | None, second: DeclaredEnvironment | None) -> bool:
-    """Return whether both render the same objects from the same files. Of two definitions, the order picks one."""
+    """Return whether two declarations are equal, apart from `gate`.
+
+    The order of the sources matters, because it decides which of two definitions of an object is used.
+    """
     if first is None or second is None or repr(first.sources) != repr(second.sources):
         return False
     return structs.replace(first, gate=second.gate, sources=second.sources) == second

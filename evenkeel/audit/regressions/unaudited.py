@@ -53,6 +53,8 @@ class Change:
 
     `earlier` and `audits` are by the name of the current environment. If they are declared, the files that none of them
     reads are not deployed, and `inputs_of_others` has what may belong to one that was not rendered.
+
+    The "layers" of an object are its file, and then the values files and overlays that change it, innermost first.
     """
 
     tree: BaseTree
@@ -94,7 +96,10 @@ class Change:
         return list(lost.values())
 
     def skipped_workloads(self, new: Audited) -> Iterator[Difference]:
-        """Yield the new long-running workloads that are skipped for what they claim to be. kubectl applies them too."""
+        """Yield a failure for each workload that may serve requests, but that the audit skips since this change.
+
+        The audit skips hooks, Jobs and owned ReplicaSets, although kubectl applies them like any other object.
+        """
         earlier = self.earlier.get(new.environment.name)
         before = objects_by_reference(earlier) if earlier else {}
         objects = objects_by_reference(new.environment)
@@ -193,7 +198,11 @@ class Change:
         return next((document.content for document in named if document.namespace in ("", obj.namespace)), {})
 
     def _hides_new_objects(self, file: Path, applied: set[Path]) -> bool:
-        """Return whether a file that was not read is a new source, or has become a manifest that can't be parsed."""
+        """Return whether an unread file is a new chart or kustomization, or has become a manifest that can't be parsed.
+
+        A kustomization counts only in the directory of a tool, which the search for manifests skips. A file in a chart
+        may be a template and need not parse, unless it is in one of the directories that kubectl has `applied`.
+        """
         before = self.tree.counterpart(file)
         folders = [folder for folder in file.parents if folder.is_relative_to(self.tree.work_tree)]
         if file.name == "Chart.yaml" or (file.name in FILE_NAMES and any(map(is_tool_directory, folders[:-1]))):
@@ -202,7 +211,11 @@ class Change:
         return file.suffix in FILE_SUFFIXES and not may_be_template and _is_opaque(file) and not _is_opaque(before)
 
     def _definition(self, workload: Object, left_out: Object | None) -> Location | None:
-        """Return a place that defines a workload of the base, but that no environment accounts for."""
+        """Return where a workload of the base is still defined without being audited, or None.
+
+        `left_out` is an object of that name that was rendered but is not in the failure matrix. Without one, the
+        workload's old file is searched, and also all changed files unless the policy declares the environments.
+        """
         if left_out is not None:
             return Location(Path(left_out.file), left_out.line)
         source = self.tree.in_work_tree(Path(workload.file))
@@ -219,7 +232,12 @@ class Change:
         return None
 
     def _displaced(self, environment: Environment, workload: Object) -> Difference | None:
-        """Return a difference if the file from which the base rendered a workload is no longer rendered by itself."""
+        """Return a failure if a workload's outermost layer in the base still exists, but is not rendered by itself.
+
+        That is reported if the chart or overlay is no longer read at all. If another source now includes the layer, it
+        is reported only if a layer was also edited, because that source may override the edit. This check is only for
+        discovered environments.
+        """
         layers = [self.tree.in_work_tree(path) for path in _layers(environment, workload)]
         outermost = layers[-1]
         file = _defining_file(outermost)
@@ -258,7 +276,11 @@ class Change:
 
     @cached_property
     def _accounted(self) -> Mapping[Path, list[Object]]:
-        """By file, the workloads that decide the verdict, and those that belong to another environment as before."""
+        """The objects that the change does not hide from the audit, by file.
+
+        In an environment that gates, these are the workloads in the failure matrix. In any other, they are the objects
+        that it had from the same file in the base.
+        """
         by_file: dict[Path, list[Object]] = defaultdict(list)
         for environment in self.environments:
             earlier = self.earlier.get(environment.name)

@@ -61,7 +61,11 @@ def _obtain(choose: Callable[[], binaries.BinaryList], progress: Progress) -> di
 
 
 def _choose_source() -> binaries.BinaryList:
-    """Prefer the newest Kubernetes, unless it would have to be built and conda-forge's is at hand."""
+    """Return the programs to use, with either the newest Kubernetes or the one that conda-forge packages.
+
+    The newest is used if it is cached or the user requests it. Otherwise conda-forge's is used if it is cached, or if
+    it can be installed and the newest can't be downloaded.
+    """
     newest, packaged = _required(packaged=False), _required(packaged=True)
     if not _lacks_kubernetes(newest) or conda_kubernetes.newest_requested():
         return newest

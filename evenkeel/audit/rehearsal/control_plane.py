@@ -162,7 +162,11 @@ class ControlPlane:
             self.settle()
 
     def settle(self, *, kubelets: bool = True, confirm: bool = False) -> None:
-        """Wait until the controllers, the scheduler and the kubelets have nothing left to do. See `settling.settle`."""
+        """Wait until the controllers, the scheduler and the kubelets have nothing left to do.
+
+        Pass `kubelets=False` while KWOK is paused. Pass `confirm=True` before concluding that something is stuck: the
+        controllers and the scheduler then retry what they failed to do.
+        """
         settle(self.state, self.check_programs, kubelets=kubelets, confirm=confirm)
         # The scheduler overlooks some events that satisfy an affinity, and tries such pods again only after five
         # minutes. A new scheduler tries them at once.
@@ -220,6 +224,7 @@ class ControlPlane:
             self.processes.start(name, flags)
 
     def _restart_api(self) -> None:
+        """Restart only etcd and the API server, on a free port. The objects are those of the checkpoint, if any."""
         (self._directory / "stages.yaml").write_text(kubelets.STAGES)
         for attempt in range(1, _PORT_ATTEMPTS + 1):
             try:
@@ -233,6 +238,7 @@ class ControlPlane:
         self.disrupted = False
 
     def _start_api_on(self, port: int) -> None:
+        """Stop all programs, reset etcd to the checkpoint or to empty, and start it and the API server on `port`."""
         self.processes.stop()
         if hasattr(self, "api"):
             self.api.close()

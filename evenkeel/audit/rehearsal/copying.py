@@ -74,7 +74,7 @@ def load(
 ) -> dict[Key, str]:
     """Copy a snapshot into a control plane after its `start_api`, and wait until the copy has settled.
 
-    `paces` is by workload, such as `Deployment shop/web`.
+    `paces` says how long the pods of each workload, such as `Deployment shop/web`, take to start and to stop.
     Returns the API server's reason for each object that it refused, by kind, namespace and name.
 
     Raises:
@@ -154,6 +154,7 @@ class _Loader:
         map_in_threads(lambda source: self._create(convert(source), source), sources, PARALLEL_REQUESTS)
 
     def _create(self, manifest: Manifest, source: Object | None = None) -> None:
+        """Create an object, with a reference to the owner of its original, `source`. A refusal is recorded."""
         metadata = manifest["metadata"]
         key = (manifest["kind"], metadata["namespace"], metadata["name"])
         if source is not None and (owner := source.controller) is not None:
@@ -175,6 +176,7 @@ class _Loader:
         return {"apiVersion": version or api_version(kind), "kind": kind, "name": name, "uid": uid, "controller": True}
 
     def _template(self, source: Deployment | StatefulSet | DaemonSet | ReplicaSet | ReplicationController) -> Manifest:
+        """Return the pod template, with the additions of admission to its newest pod and its start and stop times."""
         pod_owner = (self._current_replica_set(_key(source)) or source) if isinstance(source, Deployment) else source
         pods = self._pods_by_owner.get(_key(pod_owner))
         template = manifests.template(source.spec.template, pods[-1] if pods else None)
@@ -210,6 +212,7 @@ class _Loader:
             labels = current["metadata"].get("labels", {}) | template_hash
             manifest["spec"]["template"] = current | {"metadata": current["metadata"] | {"labels": labels}}
         else:
+            # Old revisions may differ only in fields that are not copied, such as the image. Keep them distinct.
             template["metadata"]["annotations"] = {"evenkeel.dev/replica-set": source.name}
         return manifest
 
@@ -234,9 +237,10 @@ class _Loader:
         kind, namespace, name = key
         template = self._created[key]["spec"]["template"]
         pods = self._pods_by_owner.get(key)
+        # Reuse the hash of the newest pod, or else a placeholder. `_pod` later labels all of the pods with it.
         revision_hash = (pods[-1].labels.get(_REVISION_HASH_LABEL) if pods else "") or "copy"
         self._revision_hashes[key] = revision_hash
-        if kind == "StatefulSet" and revision_hash == "copy":
+        if kind == "StatefulSet" and revision_hash == "copy":  # its label is the whole name of the revision
             revision_hash = self._revision_hashes[key] = f"{name}-copy"
         metadata = {
             "name": revision_hash if kind == "StatefulSet" else f"{name}-ds-{revision_hash}",

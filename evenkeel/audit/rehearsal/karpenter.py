@@ -99,9 +99,11 @@ def node_claims(plane: ControlPlane) -> list[Manifest]:
 
 
 def drift(plane: ControlPlane, order: Sequence[str]) -> None:
-    """Make the named nodes drift, as a new machine image does. Their NodePools must have a budget of 0 until then.
+    """Make Karpenter see the nodes named in `order` as outdated (drifted), as a new machine image does.
 
-    Karpenter takes empty nodes first, and then goes by the time at which it noticed the drift. That is set to `order`.
+    Karpenter replaces empty nodes first, and the others by the time at which it noticed their drift. These times are
+    rewritten to follow `order`. Until this returns, the NodePools must have a disruption budget of 0, so that Karpenter
+    does not begin early.
 
     Raises:
         RehearsalError: Karpenter does not notice the drift.
@@ -129,8 +131,8 @@ def drift(plane: ControlPlane, order: Sequence[str]) -> None:
 
 def set_budgets(plane: ControlPlane, budgets: Mapping[str, Sequence[Manifest]]) -> None:
     """Give each named NodePool these disruption budgets."""
-    for pool, own in budgets.items():
-        plane.api.request("PATCH", path("NodePool", name=pool), {"spec": {"disruption": {"budgets": own}}})
+    for pool, pool_budgets in budgets.items():
+        plane.api.request("PATCH", path("NodePool", name=pool), {"spec": {"disruption": {"budgets": pool_budgets}}})
 
 
 def while_active(plane: ControlPlane, longest_wait_s: float) -> Iterator[float]:

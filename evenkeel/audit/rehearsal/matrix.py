@@ -3,6 +3,9 @@
 A rehearsal exercises placement, evictions and the built-in controllers. The estimate also covers start-up time,
 traffic, volume attachment, webhooks, leader elections and dependencies, and every placement that Kubernetes may choose.
 So a rehearsal can confirm a cell or make it worse, but never makes it milder.
+
+The source is the real cluster, and the copy is the local one. `severity.kind` orders impacts by what happens (ok,
+partial outage, outage, stuck), whatever their duration.
 """
 
 from __future__ import annotations
@@ -71,6 +74,7 @@ def apply_results(
     source = _Source(snapshot, provided)
     rows = []
     for row in matrix.rows:
+        # Rows of shared services, such as the API and DNS, and of excluded workloads keep their estimate.
         excluded = row.shared or any(name in exclusions for name in (f"Service {row.name}", *row.workloads))
         cells = []
         for cell in row.cells:
@@ -122,7 +126,11 @@ class _Source:
         return labels.issuperset(f"Node {node}" for node in nodes)
 
     def may_resolve(self, disruption: Disruption, outcome: RehearsedImpact) -> bool:
-        """Return whether the source's cloud may end what is stuck in the copy. It upgrades by adding nodes."""
+        """Return whether the pod that is stuck in the copy waits for something that the source's cloud would do.
+
+        That is to add a node or to delete a failed one. In an upgrade, any cloud or autoscaler is assumed to help,
+        because it adds new nodes.
+        """
         adds_nodes = disruption.scenario is Scenario.UPGRADE and bool(self._provided)
         return (
             outcome.effect is Effect.STUCK
@@ -145,7 +153,7 @@ def _observations(row: Row, scenario: Scenario, results: Sequence[Result]) -> li
             scenario.traits.hits_one_workload and disruption.label not in row.workloads
         ):
             continue
-        if row.probed_as:
+        if row.probed_as:  # the row is a Service; otherwise it has only workloads
             outcome = result.services.get(row.name)
         else:
             outcomes = [result.workloads[name] for name in row.workloads if name in result.workloads]
@@ -166,26 +174,28 @@ def _compare(row: Row, cell: Cell, observations: list[Observation], source: _Sou
     rehearsal used a copy.
     """
     # What is stuck in the copy does not count as stuck if the real cluster's cloud may resolve it.
-    certain = [
+    adjusted = [
         (disruption, _without_lasting_effect(outcome) if source.may_resolve(disruption, outcome) else outcome)
         for disruption, outcome in observations
     ]
-    disruption, outcome = _worst(certain)
-    # A rehearsal sees which pods are Ready, so it can neither confirm nor refute a race at their termination.
+    disruption, outcome = _worst(adjusted)
+    # A termination race fails requests to a pod that has just stopped. A rehearsal sends no requests and sees only
+    # which pods are Ready, so it should see no impact for such a cell.
     expected = Severity.of(Effect.OK) if cell.is_termination_race else cell.severity
     if outcome.severity.kind > expected.kind:
         comparison.worse.append(Difference(row.name, cell, disruption, outcome))
-        return _refuted(row, cell, disruption, outcome, certain)
+        return _refuted(row, cell, disruption, outcome, adjusted)
     # The copy does not notice the loss of the control plane, so such a disruption confirms nothing.
     faithful = [observation for observation in observations if not source.stops_control_plane(observation[0])]
     is_due_to_dependency = bool(cell.chain) or cell.dns_out
     if not faithful or is_due_to_dependency or cell.is_termination_race or cell.effect is Effect.UNKNOWN:
         return cell
     disruptions = [faithful_disruption for faithful_disruption, _ in faithful]
-    has_worst_case = cell.effect is not Effect.OK and any(d.label == cell.worst_case_target for d in disruptions)
-    if not has_worst_case and not source.all_rehearsed(row, cell.scenario, disruptions):
+    worst_case_rehearsed = cell.effect is not Effect.OK and any(d.label == cell.worst_case_target for d in disruptions)
+    if not worst_case_rehearsed and not source.all_rehearsed(row, cell.scenario, disruptions):
         return cell
     disruption, outcome = _worst(faithful)
+    # An impact that was estimated as only `possible` need not occur, so its absence is not reported.
     if outcome.severity.kind < cell.severity.kind and not cell.possible:
         comparison.milder.append(Difference(row.name, cell, disruption, outcome))
     if outcome.severity.kind != cell.severity.kind:
@@ -207,6 +217,7 @@ def _refuted(
 ) -> Cell:
     """Return the cell of an outcome that is worse than estimated. It has no duration, because none was measured."""
     by_target = cell.by_target
+    # If the cell lists the impact of each node or zone, update those for which the rehearsal saw a worse one.
     if by_target is not None:
         by_target = dict(by_target)
         for rehearsed, seen in observations:
@@ -260,18 +271,18 @@ def _inherit_outages(rows: Sequence[Row], worse: Sequence[Difference]) -> list[R
     ]
     while pending:
         name, scenario = pending.pop()
-        source = next(cell for cell in by_name[name].cells if cell.scenario is scenario)
-        if source.blocked:
+        failing_cell = next(cell for cell in by_name[name].cells if cell.scenario is scenario)
+        if failing_cell.blocked:
             continue
         for dependent, strength in dependents[name]:
             cells = list(by_name[dependent].cells)
             for index, cell in enumerate(cells):
-                if cell.scenario is scenario and cell.severity.kind < source.severity.kind:
+                if cell.scenario is scenario and cell.severity.kind < failing_cell.severity.kind:
                     cells[index] = replace(
-                        source,
+                        failing_cell,
                         basis=Basis.ESTIMATED,
-                        possible=source.possible or strength is Strength.INFERRED,
-                        chain=[dependent, *(source.chain or [name])],
+                        possible=failing_cell.possible or strength is Strength.INFERRED,
+                        chain=[dependent, *(failing_cell.chain or [name])],
                         allowed_s=cell.allowed_s,
                         by_target=None,
                     )

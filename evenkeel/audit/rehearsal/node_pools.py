@@ -63,7 +63,11 @@ class NodePool:
         return [dict(budget) for budget in permanent_budgets(self.spec)] or [{"nodes": "100%"}]
 
     def manifest(self) -> Manifest:
-        """Return the NodePool with a budget of 0. It does not consolidate, because the copy has no real prices."""
+        """Return the NodePool for the copy, with its new nodes' zones and the taints that they all share.
+
+        Its disruption budget is 0, so Karpenter replaces no node yet. It never consolidates, because the copy has no
+        real prices.
+        """
         nodes = self.new_nodes
         taints = [
             msgspec.to_builtins(taint)
@@ -117,6 +121,10 @@ def _is_set_by_karpenter(key: str) -> bool:
 
 
 def _instance_type(name: str, nodes: Sequence[NodeInfo], keys: Collection[str]) -> Manifest:
+    """Return an instance type whose allocatable resources are the smallest among `nodes`.
+
+    It has one offering for each distinct combination of the nodes' capacity type, pool and labels in `keys`.
+    """
     first = nodes[0]
     smallest = {resource: min(node.allocatable.get(resource, 0) for node in nodes) for resource in first.allocatable}
     resources = {

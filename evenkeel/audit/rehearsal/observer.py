@@ -87,7 +87,7 @@ class Observer:
                 continue
             outcome = _outcome(backends, backends.blocked_by or _explain(backends, explanations))
             if outcome.effect is Effect.OK and not self.spared_nodes.isdisjoint(backends.ready.values()):
-                continue  # it was not put to the test
+                continue  # a pod is on a node that the upgrade did not replace, so `ok` would prove nothing
             if reference.startswith(_SERVICE_PREFIX):
                 services[reference.removeprefix(_SERVICE_PREFIX)] = outcome
             else:
@@ -103,6 +103,7 @@ class Observer:
                 _remove(backends, pod.metadata.uid)
 
     def _backends_of(self, pod: Pod) -> Iterator[_Backends]:
+        """Yield the records of the pod's workload and of each Service that selects it, and add the workload to them."""
         workload = self._state.workload_reference(pod)
         services = [service for service in self._services.get(pod.namespace, ()) if selects(service, pod.labels)]
         for reference in (workload, *(f"{_SERVICE_PREFIX}{pod.namespace}/{service.name}" for service in services)):
@@ -124,6 +125,10 @@ def _explain(backends: _Backends, explanations: Mapping[str, Explanation], reaso
 
 
 def _outcome(backends: _Backends, explanation: Explanation) -> RehearsedImpact:
+    """Return the impact: stuck if no pod is Ready in the end, or if a drain or rollout is blocked.
+
+    Otherwise it is an outage if no pod was Ready at some moment, and partial if only some were on failed nodes.
+    """
     down = bool(backends.ready_before) and not backends.ready
     if down or backends.blocked_by is not None:
         effect = Effect.STUCK

@@ -83,6 +83,7 @@ def make_plan(snapshot: Snapshot, matrix: Matrix, selection: Selection, excluded
     ]
     count = len(chosen)
     if selection.limit:
+        # The upgrade of many nodes is slow, so it is kept only if the user has selected the scenarios.
         if not selection.scenarios:
             chosen = [d for d in chosen if d.scenario is not Scenario.UPGRADE or len(d.targets) <= MAX_NODES_TO_UPGRADE]
         chosen = chosen[: selection.limit]
@@ -123,20 +124,21 @@ def _ranked(snapshot: Snapshot, matrix: Matrix, scenario: Scenario, excluded: Co
     stuck. Outages that come from a dependency, and those of shared services such as DNS, do not score. Of two
     disruptions with the same score, the one whose targets have more Ready pods comes first.
     """
-    worst_cases: Counter[str] = Counter()
+    scores: Counter[str] = Counter()
     for row in matrix.rows:
         for cell in row.cells:
+            # A cell has a `chain` if a dependency causes its outage.
             if cell.scenario is scenario and cell.effect is not Effect.OK and not cell.chain and not row.shared:
                 by_workload = scenario.traits.hits_one_workload
                 labels = row.workloads if by_workload else [cell.worst_case_target]
-                worst_cases.update(dict.fromkeys(labels, 1 if cell.effect is not Effect.STUCK else 2))
+                scores.update(dict.fromkeys(labels, 1 if cell.effect is not Effect.STUCK else 2))
     pods = [pod for pod in snapshot.list_objects(Pod) if pod.ready]
     pod_counts = Counter(pod.spec.node_name for pod in pods)
     pod_counts.update(workload_reference(snapshot, pod) for pod in pods)
 
     def rank(disruption: Disruption) -> tuple[int, int, str]:
         pod_count = sum(pod_counts[target] for target in disruption.targets)
-        return -worst_cases[disruption.label], -pod_count, disruption.label
+        return -scores[disruption.label], -pod_count, disruption.label
 
     candidates = _candidates(snapshot, matrix, scenario)
     return sorted((candidate for candidate in candidates if candidate.label not in excluded), key=rank)
@@ -167,7 +169,11 @@ def _candidates(snapshot: Snapshot, matrix: Matrix, scenario: Scenario) -> list[
 
 
 def _upgrades(snapshot: Snapshot, nodes: Sequence[Node]) -> list[Disruption]:
-    """Return the upgrade of the NodePools, or of all nodes. Draining in turn would not show what a provider does."""
+    """Return the one upgrade that can be rehearsed, or none.
+
+    If Karpenter's NodePools have nodes, it replaces those. Otherwise all nodes are drained in turn, unless a known
+    cloud provider upgrades any of them: plain drains would not show what that provider does.
+    """
     names = {pool.name for pool in list_if_readable(snapshot, KarpenterNodePool)}
     if in_pools := [node for node in nodes if node.labels.get(cloud.KARPENTER_NODE_POOL) in names]:
         used = sorted({node.labels[cloud.KARPENTER_NODE_POOL] for node in in_pools})

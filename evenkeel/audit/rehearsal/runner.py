@@ -55,6 +55,7 @@ class Rehearsal:
         copying.check_complete(self.snapshot)
         if Scenario.UPGRADE in selection.chosen_scenarios:
             self.notes = list(self._upgrades_not_rehearsed(has_karpenter=binaries_dir is None))
+        # Upgrading NodePools needs Evenkeel's own build of Karpenter, which is not used with `binaries_dir`.
         if binaries_dir is not None and self._node_pools:
             selection = replace(selection, skipped=[Scenario.UPGRADE])
         if not make_plan(self.snapshot, self.estimate, selection).disruptions:
@@ -67,6 +68,7 @@ class Rehearsal:
             self.version = plane.version()
             self.refusals = copying.load(plane, self.snapshot, progress, paces)
             self.exclusions = find_exclusions(self.snapshot, self.refusals, plane.state.list(Pod))
+            # Plan again, now without the workloads that the copy does not reproduce.
             plan = make_plan(self.snapshot, self.estimate, selection, self.exclusions)
             self.omitted = plan.omitted
             if len(plan.disruptions) > 1:
@@ -78,6 +80,7 @@ class Rehearsal:
                     action = None
                     if disruption.scenario is Scenario.UPGRADE and self._node_pools:
                         plane.processes.binaries |= binaries.obtain_karpenter(progress)
+                        # Karpenter replaces the nodes. It is given the longest start or stop time of any pod.
                         action = Rotation(self._node_pools, max(map(max, paces.values()), default=0), progress)
                     self.results.append(scenarios.rehearse(plane, disruption, action))
                 except RehearsalError as error:

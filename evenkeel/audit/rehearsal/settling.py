@@ -1,4 +1,8 @@
-"""Decides when the local cluster has settled. It waits for conditions, so a slow machine only makes it take longer."""
+"""Decides when the local cluster has settled. It waits for conditions, so a slow machine only makes it take longer.
+
+The canary is a pod that fits on no node. Once it has been deleted, replaced and found unschedulable, the controller
+manager and the scheduler have processed all earlier events. `state.changes` counts the events of all other objects.
+"""
 
 from __future__ import annotations
 
@@ -111,6 +115,7 @@ def _replace_canary(state: ClusterState, check: Callable[[], None]) -> None:
 
 
 def _kubelet_work(state: ClusterState) -> Iterator[str]:
+    """Yield what has yet to happen on running nodes: pods that must start or stop, and waits for minReadySeconds."""
     running_nodes = {node.name for node in state.list(Node) if POWERED_OFF_LABEL not in node.labels}
     for pod in state.list(Pod):
         if pod.spec.node_name not in running_nodes:
@@ -136,7 +141,8 @@ def _controller_work(state: ClusterState) -> Iterator[str]:
             failing = workload.status.condition_is_true("ReplicaFailure")
             if not failing and pod_counts[workload.reference] != workload.spec.replicas:
                 yield f"{workload.reference} to reach its replicas"
-        # The other controllers don't update their status while they fail to create a pod.
+        # Only a Deployment's observedGeneration is awaited. Other controllers don't update their status while they fail
+        # to create a pod, so the wait might never end.
         if isinstance(workload, Deployment) and workload.status.observed_generation < workload.metadata.generation:
             yield f"the controller of {workload.reference}"
     for budget in state.list(PodDisruptionBudget):

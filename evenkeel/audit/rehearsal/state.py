@@ -100,6 +100,10 @@ class ClusterState:
             self._failure = str(error) or type(error).__name__
 
     def _store(self, obj: Object, *, deleted: bool) -> None:
+        """Apply a watch event, count it if it is a real change, and notify `pod_listener`.
+
+        The canary, a pod that is replaced only to test whether the controllers have caught up, is stored separately.
+        """
         obj.kind = type(obj).__name__  # the items of a list have none
         with self.lock:
             if obj.namespace == canary.NAME:

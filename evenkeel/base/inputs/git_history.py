@@ -164,6 +164,7 @@ class History:
 
     def _export_submodule(self, entry: TreeEntry, destination: Path) -> None:
         work_tree = self.work_tree / entry.path
+        # Export it only if it is checked out, no link leads to it, and nothing was written in its place.
         if work_tree.resolve() == work_tree and (work_tree / ".git").exists() and not any(destination.iterdir()):
             with suppress(HistoryError), open_history(work_tree) as history:
                 history.export(entry.object_id, destination)

@@ -70,9 +70,9 @@ def run(
 ) -> Path:
     """Run a program in a `workspace`, and return the file that holds its output until the next run there.
 
-    With `network`, it gets the user's proxy settings. `variables` are for a program that the user allowed to read the
-    environment and to start others: it also gets the user's PATH, but no kubeconfig. `max_output` is in MiB, and
-    `max_cpu` in seconds.
+    With `network`, it gets the user's proxy settings. Pass environment `variables` only if the user has allowed the
+    program to read them and to start other programs: it then also gets the user's PATH, but no kubeconfig.
+    `max_output` is in MiB, and `max_cpu` in seconds.
 
     Raises:
         ExitError: The program failed.
@@ -80,6 +80,8 @@ def run(
         OSError: It could not be started.
     """
     name = executable.name
+    # Memory in KiB, CPU seconds, and file size in 512-byte blocks. These are multiples of the limits that are polled
+    # below, as a backstop between two polls or if Evenkeel is killed.
     kernel_limits = [2 * MAX_RENDER_MEMORY_MIB.value * 1024, 4 * RENDER_TIMEOUT_S.value, 8 * max_output.value * 2048]
     argv = ["/bin/sh", "-c", _WITH_KERNEL_LIMITS, "sh", *map(str, kernel_limits), str(executable), *arguments]
     stdin_file, stdout_file, stderr_file = (directory.parent / stream for stream in ("stdin", "stdout", "stderr"))

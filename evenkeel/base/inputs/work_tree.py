@@ -55,7 +55,10 @@ def resolve(path: Path, trusted: Path | None = None) -> Path:
 
 
 def locate(path: Path) -> Path:
-    """Return the absolute path with only the links outside work trees followed: its name in any commit."""
+    """Return the absolute path, with links resolved outside work trees but kept inside them.
+
+    The result therefore does not depend on the links that the checked-out commit contains.
+    """
     located = Path(path.absolute().anchor)
     for part in path.absolute().parts[1:]:
         step = Path(os.path.normpath(located / part))

@@ -144,7 +144,10 @@ class Debt:
         return entry if entry is not None and self._seen[key] <= entry.count else None
 
     def covers_weakness(self, weakness: Weakness) -> bool:
-        """Return whether one entry accepts a weakness with all of its outages."""
+        """Return whether an entry has the weakness's kind, workload and dependency, and allows all of its outages.
+
+        An entry without `max_outage_s` allows any outage. With it, a scenario that is not listed has a limit of 0.
+        """
         key = weakness.kind.value, stable_name(weakness.workload), weakness.dependency
         return any(
             not limits or all(weakness.outage_s(name) <= limits.get(name, 0) for name in weakness.outages)

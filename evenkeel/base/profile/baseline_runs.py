@@ -121,6 +121,10 @@ def prune(baseline: Baseline, audit: Audit) -> Baseline:
 
 
 def _remaining_debt(entry: ServiceEntry, row: Row) -> ServiceEntry | None:
+    """Return the entry with only the recorded scenarios that still exceed their limit or are unknown, or None.
+
+    An impact that has improved replaces the recorded one. One that has worsened does not.
+    """
     if row.down_reason:
         return entry  # it has no cells now
     impact = {}

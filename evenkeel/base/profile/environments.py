@@ -148,7 +148,8 @@ class DeclaredEnvironment(DeclaredSource, frozen=True):
             sources=_with_one_path(self.kind.sources, locate),
             prerequisites=_with_one_path(self.kind.prerequisites, locate),
         )
-        kind = self.kind if kind == self.kind else kind  # only the default itself is omitted when this is written
+        # Keep the original object if nothing changed: msgspec omits a default by identity, not by equality.
+        kind = self.kind if kind == self.kind else kind
         return DeclaredEnvironment(**settings | {"sources": _with_one_path(self._own_sources, locate), "kind": kind})
 
     def has_namespace(self, name: str) -> bool:

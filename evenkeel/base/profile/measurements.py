@@ -112,7 +112,7 @@ def read(path: Path) -> tuple[MeasuredDependency, ...]:
 def merge(
     entries: Iterable[MeasuredDependency], outcomes: Iterable[DependencyOutcome], date: datetime.date
 ) -> list[MeasuredDependency]:
-    """Return the sorted entries, with `outcomes` in place of those of the same edges.
+    """Return the sorted entries, with `outcomes` in place of those for the same caller and dependency.
 
     An outcome that shows neither hard nor soft changes nothing.
     """

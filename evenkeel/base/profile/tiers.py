@@ -93,9 +93,9 @@ def _matching(tiers: Mapping[str, Tier], name: str) -> list[str]:
 def tier_of(tiers: Mapping[str, Tier], services: Sequence[str], workloads: Sequence[str], default_s: float) -> str:
     """Return the tier of the pods behind `services` that belong to `workloads`, both as NAMESPACE/NAME.
 
-    The strictest tier that matches any of the names applies. So that a pattern for a canary or a debugging port can't
-    lift the limit of the whole service, that is at least `standard` unless every Service or every workload matches.
-    `default_s` is the limit of a tier without `max_outage`.
+    The strictest tier that matches any of the names applies. `standard` is a candidate too, unless every Service or
+    every workload matches some tier. Otherwise a pattern for a canary or a debugging port could lift the limit of the
+    whole service. `default_s` is the limit of a tier without `max_outage`.
     """
     if not any(tier.match for tier in tiers.values()):
         return STANDARD_TIER

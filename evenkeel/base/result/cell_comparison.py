@@ -44,7 +44,9 @@ def compare(before: Cell, after: Cell, tolerance: float = DEFAULT_TOLERANCE) -> 
         return Direction.WORSE if new.kind > old.kind else Direction.BETTER
     old_loss, new_loss = old.seconds * old.share, new.seconds * new.share
     less_certain = old.certain and not new.certain
-    # A dependency's outage may have been hidden behind the service's own. Its own row shows whether it is new.
+    # A cell has a `chain` if a dependency causes its outage. If a certain outage gives way to a longer, possible one of
+    # a dependency, that one may have existed all along, because a cell shows only its worst case. It does not count as
+    # worse here: the dependency's own row shows whether it is new.
     was_hidden = less_certain and bool(after.chain)
     if (new.certain and not old.certain) or (new_loss > tolerance * old_loss and not was_hidden):
         return Direction.WORSE

@@ -1,4 +1,8 @@
-"""The measured or estimated impact of a fault: which share of the requests failed, and for how long."""
+"""The measured or estimated impact of a fault: which share of the requests failed, and for how long.
+
+A timeline counts the successful and failed probes in buckets of `BUCKET_S` seconds. An episode is a run of buckets from
+a first failure to a last one, with at most `EPISODE_GAP_S` between two failures.
+"""
 
 from __future__ import annotations
 
@@ -46,9 +50,9 @@ class Impact:
 def measure_impact(target: Target, experiment: Experiment) -> Impact:
     """Return the worst episode of failed requests in the timeline of `target`."""
     buckets = target.timeline
-    for hole in target.probe_gaps:  # failures in a probe gap may be the prober's own
-        start = _since_injection_s(experiment, hole.start)
-        end = _since_injection_s(experiment, hole.end)
+    for gap in target.probe_gaps:  # failures in a probe gap may be the prober's own
+        start = _since_injection_s(experiment, gap.start)
+        end = _since_injection_s(experiment, gap.end)
         buckets = [bucket for bucket in buckets if not start <= bucket.t_s < end]
     worst = max(map(_classify, _episodes(buckets)), key=lambda candidate: candidate.severity, default=Impact())
     return replace(worst, cut_short=target.cut_short)
@@ -72,6 +76,11 @@ def _episodes(buckets: Sequence[Bucket]) -> list[Sequence[Bucket]]:
 
 
 def _classify(episode: Sequence[Bucket]) -> Impact:
+    """Return the impact of an episode: `ok` if it is very short or has few failures, else a total or partial outage.
+
+    It is total if nearly all requests failed, or if none succeeded for nearly the whole episode or for `TOTAL_OUTAGE_S`
+    in a row.
+    """
     failed = sum(bucket.failed for bucket in episode)
     requests = _request_count(episode)
     share = failed / requests
@@ -79,10 +88,11 @@ def _classify(episode: Sequence[Bucket]) -> Impact:
     if seconds <= NEGLIGIBLE_OUTAGE_S or failed < MIN_FAILED_REQUESTS:
         return Impact(Effect.OK, seconds, share)
     unserved = (list(run) for served, run in groupby(episode, key=lambda bucket: bucket.ok > 0) if not served)
-    total_s = max(map(_length_s, unserved), default=0.0)
-    if share >= TOTAL_OUTAGE_SHARE or total_s >= seconds - 2 * BUCKET_S:
+    longest_unserved_s = max(map(_length_s, unserved), default=0.0)
+    if share >= TOTAL_OUTAGE_SHARE or longest_unserved_s >= seconds - 2 * BUCKET_S:
         return Impact(Effect.OUT, seconds, share, requests=requests)
-    if total_s >= TOTAL_OUTAGE_S:  # a cell has one state and one length, and must understate neither
+    # The outage was total only for a while. A cell has one state and one length, so report the worst of each.
+    if longest_unserved_s >= TOTAL_OUTAGE_S:
         return Impact(Effect.OUT, seconds, 1.0, requests=requests)
     return Impact(Effect.PART, seconds, share, requests=requests)
 

@@ -1,4 +1,9 @@
-"""Compares the cells of the failure matrix with measurements, and replaces estimates by them."""
+"""Compares the cells of the failure matrix with measurements, and replaces estimates by them.
+
+A `Target` is an endpoint that was probed. As a string, a target is what a fault hits, such as "Node a". A cell has a
+`chain` if its outage is due to a dependency, which is the chain's last entry. `experiment.hit` lists the workloads and
+Services whose pods the fault hit. A `blocked` cell is a drain or rollout that never ends while the service still works.
+"""
 
 from __future__ import annotations
 
@@ -185,9 +190,12 @@ def _could_hide_worse_case(estimate: Cell, measurement: Measurement, *, pods_mov
     elif pods_moved or estimate.by_target is None:  # the second worst target is not known
         uncovered = [estimate]
     else:
-        # Replicas are alike, so a measurement that fits its estimate stands for each target with the same one.
-        covered = None if measurement.refuted or estimate.chain else estimate.by_target.get(measurement.target)
-        others = [name for name, case in estimate.by_target.items() if name != measurement.target and case != covered]
+        # Replicas are alike, so other nodes or zones with the same estimate as the measured one count as covered. They
+        # don't if the measurement refuted that estimate, or if the outage is due to a dependency.
+        covered_impact = None if measurement.refuted or estimate.chain else estimate.by_target.get(measurement.target)
+        others = [
+            name for name, case in estimate.by_target.items() if name != measurement.target and case != covered_impact
+        ]
         uncovered = [estimate_for_target(estimate, target) for target in others]
     return any(_is_worse(case, measurement) for case in uncovered)
 
@@ -234,11 +242,15 @@ def is_node_or_zone(target: str) -> bool:
 
 
 def worst_measurement(row: Row, cell: Cell, experiments: Sequence[Experiment]) -> Measurement | None:
-    """Return the worst measurement of `cell` among the proven experiments, or None if there is none."""
+    """Return the worst measurement of `cell` among the experiments whose fault took effect, or None.
+
+    Faults from the user's own tests are skipped, because nothing says which service their clients call. So is an
+    experiment that did not pass while somebody else changed the workload (`interference`).
+    """
     measurements = [
         _measure(row, cell.estimate, experiment, number)
         for number, experiment in enumerate(experiments, 1)
-        if experiment.proof.proven and not experiment.test  # nothing says which service a test's client calls
+        if experiment.proof.proven and not experiment.test
         if not experiment.interference or experiment.verdict is Verdict.PASS
     ]
     return max(
@@ -262,14 +274,16 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
     targets = direct or [target for target in experiment.targets if _shows_harm(experiment, target, row, cell)]
     if not targets:
         return None
-    if _worst_impact(targets, experiment).effect is Effect.OK:  # otherwise the probes measure it more precisely
+    # The user's own clients count only if the probes saw no harm, because probes measure it more precisely.
+    if _worst_impact(targets, experiment).effect is Effect.OK:
         targets = [*targets, *_failed_journeys(experiment, row)]
     worst = _worst_impact(targets, experiment)
     incomplete_reason = _incomplete_reason(experiment, targets)
     if incomplete_reason and worst.effect is Effect.OK:
         return None
     hit = experiment.target.partition(" (")[0]
-    # An observed drain moves pods to nodes that had none when the estimate was made.
+    # For a disruption that was observed instead of injected, use the worst case: a drain may have moved pods to
+    # a node that had none when the estimate was made.
     estimate = estimate_for_target(cell, hit) if experiment.observed is None else cell
     unhurt_bystander = worst.effect is Effect.OK and _stood_by(row, cell, experiment)
     if unhurt_bystander and (estimate.effect in (Effect.OK, Effect.UNKNOWN) or _missed_cause(row, cell, experiment)):
@@ -304,14 +318,20 @@ def _failed_journeys(experiment: Experiment, row: Row) -> list[Target]:
 
 
 def _stood_by(row: Row, cell: Cell, experiment: Experiment) -> bool:
-    """Return whether the fault spared the service's own pods. A control-plane failure concerns it even then."""
+    """Return whether the cell's own fault is known to have hit none of the service's pods.
+
+    This is never so for a shared service such as DNS, or for a control-plane failure, which concerns every service.
+    """
     if experiment.hit is None or row.shared or cell.scenario is Scenario.CONTROL_PLANE:
         return False
     return experiment.fault == cell.fault and set(experiment.hit).isdisjoint(row.workloads)
 
 
 def _missed_cause(row: Row, cell: Cell, experiment: Experiment) -> bool:
-    """Return whether a pod kill or a rollout spared the service, or the dependency, to which the estimate is due."""
+    """Return whether a pod kill or a rollout missed the pods whose loss causes the estimated outage.
+
+    These are the pods of the failing dependency if there is one, and otherwise the service's own.
+    """
     if not cell.scenario.traits.hits_one_workload:
         return False
     return f"Service {cell.chain[-1]}" not in (experiment.hit or ()) if cell.chain else _stood_by(row, cell, experiment)
@@ -353,15 +373,26 @@ def _shows_harm(experiment: Experiment, target: Target, row: Row, cell: Cell) ->
 
 
 def _worst_impact(targets: Sequence[Target], experiment: Experiment) -> Impact:
-    """Return the worst impact on the targets. An outage that missed its objective is never negligible."""
+    """Return the worst impact on the targets, with the total of the requests that failed because of a weakness.
+
+    If the impact looks negligible but a target exceeded its limit, it counts as an outage of that target's length.
+    """
     worst = max((measure_impact(target, experiment) for target in targets), key=lambda candidate: candidate.severity)
     worst = replace(worst, failed=sum(target.failed for target in targets if target.shows_weakness))
-    missed_s = [target.affected_s for target in targets if target.verdict is Verdict.FAIL]
-    return replace(worst, effect=Effect.OUT, seconds=max(missed_s)) if missed_s and worst.effect is Effect.OK else worst
+    over_limit_s = [target.affected_s for target in targets if target.verdict is Verdict.FAIL]
+    return (
+        replace(worst, effect=Effect.OUT, seconds=max(over_limit_s))
+        if over_limit_s and worst.effect is Effect.OK
+        else worst
+    )
 
 
 def _is_over_limit(impact: Impact, targets: Sequence[Target], allowed_s: float | None) -> bool:
-    """Return whether the limit was exceeded. Verdicts on the same limit decide, because they know the error bars."""
+    """Return whether the impact lasted longer than `allowed_s`.
+
+    If every target has already passed or failed against this same limit, those verdicts are used, because they allow
+    for the error of the measurement.
+    """
     if allowed_s is None or impact.effect is Effect.OK:
         return False
     if all(target.budget_s == allowed_s and target.verdict in (Verdict.PASS, Verdict.FAIL) for target in targets):
@@ -386,7 +417,9 @@ def _missed_case_reason(row: Row, estimate: Cell, experiment: Experiment, hit: s
     other_target = is_node_or_zone(estimate.worst_case_target) and hit != estimate.worst_case_target
     other_workload = estimate.scenario.traits.hits_one_workload and len(row.workloads) > 1
     mild = (experiment.fault, experiment.variant) in _MILD_VARIANTS
-    by_chance = estimate.possible and not estimate.is_termination_race  # every deletion runs that race
+    # A `possible` impact may be missed by chance. A termination race (a deleted pod stops while it still gets requests)
+    # is an exception, because every deletion tests it.
+    by_chance = estimate.possible and not estimate.is_termination_race
     if by_chance or other_target or other_workload or _missed_cause(row, estimate, experiment) or mild:
         return "the estimate is for a worst case, which this fault may not have hit"
     return ""
@@ -431,8 +464,9 @@ def _compare(cell: Cell, observed: Impact, experiment: Experiment, gap: str, dou
     if cell.effect is Effect.UNKNOWN:
         return Agreement.INCONCLUSIVE, "there is no estimate"
     estimated = estimated_impact(cell)
+    # An overloaded service queues requests, so more of them time out than the estimated share. That agrees with it.
     if _overloaded_workload(cell) and observed.effect is not Effect.OK and observed.share > estimated.share:
-        observed = replace(observed, effect=Effect.PART, share=estimated.share)  # in a queue, more requests time out
+        observed = replace(observed, effect=Effect.PART, share=estimated.share)
     if _share_is_within_error(observed, estimated):
         if observed.effect is Effect.OUT and observed.share > estimated.share + SHARE_TOLERANCE:
             gap = gap or TOO_FEW_REQUESTS
@@ -452,7 +486,8 @@ def _compare(cell: Cell, observed: Impact, experiment: Experiment, gap: str, dou
         return Agreement.CONFIRMED, ""
     if doubt:
         return Agreement.INCONCLUSIVE, doubt
-    if cell.is_termination_race:  # the estimate left it open, and the measurement settles it
+    # The estimate said only that requests may fail while a pod stops, so a milder result agrees with it.
+    if cell.is_termination_race:
         return Agreement.CONFIRMED, ""
     return Agreement.REFUTED, f"the {aspect} is better than estimated"
 

@@ -41,7 +41,7 @@ class ServiceResult(Struct, kw_only=True, frozen=True):
 
 
 def best_by_name(results: Iterable[ServiceResult]) -> list[ServiceResult]:
-    """Return the result with the most evidence for each service, sorted by name."""
+    """Return each service's result with the most evidence, by name. It is user-facing if any of its results is."""
     best: dict[str, ServiceResult] = {}
     for result in sorted(results, key=lambda result: (result.name, list(Evidence).index(result.evidence))):
         first = best.get(result.name, result)

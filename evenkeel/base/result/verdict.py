@@ -40,7 +40,8 @@ def exit_code_for(
 ) -> int:
     """Return the exit code of a command for the merged verdict of its results.
 
-    `if_unknown` is the code for `unknown`, which an audit tolerates. The other arguments only make the code worse.
+    `if_unknown` is the code for `unknown`; an audit that tolerates it passes 0. The other arguments add their own
+    codes, and the worst of all is returned.
     """
     by_verdict = {
         Verdict.FAIL: EXIT_FAILED,
@@ -52,13 +53,13 @@ def exit_code_for(
 
 
 def worst_exit_code(codes: Iterable[int]) -> int:
-    """Return the exit code of several results that all count. One that is incomplete outranks a failure."""
+    """Return the worst exit code. An interruption, a crash or bad input outranks a failure."""
     present = {code if code in _WORST_FIRST else EXIT_INTERNAL_ERROR for code in codes if code}
     return min(present, key=_WORST_FIRST.index, default=0)
 
 
 def exit_code_of_parts(codes: Iterable[int]) -> int:
-    """Return the exit code of the parts of one whole. A part may evaluate nothing if another one does."""
+    """Return the worst exit code of merged runs. "Nothing evaluated" counts only if it is true of all of them."""
     evaluated = [code for code in codes if code != EXIT_NOTHING_EVALUATED]
     return worst_exit_code(evaluated) if evaluated else EXIT_NOTHING_EVALUATED
 
@@ -118,7 +119,8 @@ def _exit_code(run: Run, verdicts: Iterable[Verdict]) -> int:
         if_unknown=EXIT_FAILED if run.strict and _has_unknowns(run) else 0,
         evaluated=not (_evaluated_nothing(run) or _has_inconclusive_faults(run)),
         interrupted=run.state is State.INTERRUPTED,
-        bad_input=bool(run.problems) and run.plan is None,  # those of a plan are warnings about the cluster
+        # In a run of `prove`, which has a plan, problems are warnings about the cluster and not bad input.
+        bad_input=bool(run.problems) and run.plan is None,
     )
 
 
@@ -128,7 +130,10 @@ def _services(run: Run) -> list[ServiceResult]:
 
 
 def _has_inconclusive_faults(run: Run) -> bool:
-    """A fault or a load test that is beyond the run's namespace was never expected to have a verdict."""
+    """Return whether a fault or a load test has the verdict `unknown`, or a service that must be tested was not.
+
+    Those that need access beyond the run's namespace are left out, because they were never expected to have a verdict.
+    """
     verdicts = [fault.verdict for fault in run.experiments if fault.reason_code is not ReasonCode.NEEDS_CLUSTER]
     verdicts += [load.verdict for load in run.loads if load.reason_code is not ReasonCode.NEEDS_CLUSTER]
     return Verdict.UNKNOWN in verdicts or bool(missing(_services(run)))

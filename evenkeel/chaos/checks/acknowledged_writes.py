@@ -51,7 +51,8 @@ def violations(
 def of_api(samples: Sequence[Sample], read: ApiWrites, times: FaultTimes, clock: Clock) -> Check:
     """Check the writes to the Kubernetes API. `samples` are the writes, and `read` is what was read back.
 
-    A restore of etcd is allowed to lose the writes that were acknowledged during its injection, after the snapshot.
+    If the fault restored etcd from a snapshot (`read.was_restored`), the writes that were acknowledged while the fault
+    was being injected may be newer than the snapshot, so their loss is allowed.
     """
     if read.problem:
         return checked(CHECK_NAME, None, f"the writes could not be read back: {read.problem}")

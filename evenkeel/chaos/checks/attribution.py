@@ -1,4 +1,9 @@
-"""Groups what happened in the cluster into disruptions, and finds the ones behind an outage. The functions are pure."""
+"""Groups what happened in the cluster into disruptions, and finds the ones behind an outage. The functions are pure.
+
+An episode is a period in which a node was out of service. It is `planned` if it began with a cordon. A loss is a Ready
+pod that stopped being Ready. Each began between `began.since` and `began.at`, which are equal if a watch reported it.
+A disruption's `lead_s` is how much earlier it may have begun than the cluster noticed.
+"""
 
 from __future__ import annotations
 
@@ -60,9 +65,10 @@ class Disruption:
         return max(ends, default=self.start)
 
     def tested(self, service: str) -> bool:
-        """Return whether the disruption was a complete drain or rollout of the service, whose timing is known.
+        """Return whether this disruption can show that the service survives a drain or a rollout.
 
-        Only such a disruption can show that the service survives the scenario.
+        A rollout must have removed the last pod of a revision, and a drain must have deleted the service's last Ready
+        pod on the node. The time of each pod's loss must also be known to within `SETTLE_S`.
         """
         losses = [loss for loss in self.losses if loss.service == service]
         if any(loss.began.at - loss.began.since > SETTLE_S for loss in losses):
@@ -159,9 +165,10 @@ class Causes:
                 for disruption, loss in losses
                 if loss.began.since - disruption.lead_s < outage.end and outage.start < loss.replaced
             ]
-            # A pod fails before that is noticed, but a deletion can't have caused an outage that was there already.
-            latest = outage.start + WATCH_DELAY_S
-            if any(not loss.deleted or loss.began.since - cause.lead_s <= latest for cause, loss in missing):
+            # Use these only if one of them can have started the outage. A pod that failed can, because failures are
+            # noticed late. A deleted pod can only if its deletion began no later than the outage.
+            latest_start = outage.start + WATCH_DELAY_S
+            if any(not loss.deleted or loss.began.since - cause.lead_s <= latest_start for cause, loss in missing):
                 return tuple(dict.fromkeys(disruption for disruption, _ in missing))
         # Rules 3 and 4. Each change is a pair of its distance from the outage in seconds and its disruption.
         pods = [

@@ -152,7 +152,11 @@ def _within_blast_radius(before: AuditSummary, after: AuditSummary, hit: Collect
 
 
 def _without_changes(after: AuditSummary, changed: Collection[str]) -> AuditSummary:
-    """Return `after` without what a new spec of the `changed` workloads explains, such as drift or a missing budget."""
+    """Return `after` without the findings that somebody's edit of the `changed` workloads may explain.
+
+    These are the findings on those workloads and on their direct dependents, such as pods, Services and callers, unless
+    they are about a `status` field.
+    """
     objects = set(changed).union(*((after.dependents or {}).get(workload, ()) for workload in changed))
     kept = (finding for finding in after.findings if finding.object not in objects or finding.path.startswith("status"))
     return msgspec.structs.replace(after, findings=frozenset(kept))

@@ -114,12 +114,15 @@ def _hang(all_series: Sequence[ProbeSamples], periods: Periods) -> str:
         samples = series.between(periods.injected, periods.ended)
         if any(sample.outcome is ProbeOutcome.TIMEOUT for sample in samples):
             return f"{request} got no response within {series.target.timeout_s:g} s"
-        # A caller that begins to hang later, as when a cache expires, is released before that timeout.
+        # A hang may begin late, as when a cache expires, so that the fault ends before the long timeout does. A request
+        # that was still waiting then counts as hanging if it had waited clearly longer than any that was answered.
         release = min(periods.released, periods.ended)
-        answered_s = max((sample.duration_s for sample in samples if sample.end < release), default=0.0)
-        waited_s = max((release - sample.start for sample in samples if sample.end >= release), default=0.0)
-        if release == periods.released and waited_s >= max(MIN_INTERRUPTED_WAIT_S, answered_s + TIMEOUT_TOLERANCE_S):
-            return f"{request} got no response for {waited_s:.0f} s, until the packets were no longer dropped"
+        longest_answered_s = max((sample.duration_s for sample in samples if sample.end < release), default=0.0)
+        longest_pending_s = max((release - sample.start for sample in samples if sample.end >= release), default=0.0)
+        if release == periods.released and longest_pending_s >= max(
+            MIN_INTERRUPTED_WAIT_S, longest_answered_s + TIMEOUT_TOLERANCE_S
+        ):
+            return f"{request} got no response for {longest_pending_s:.0f} s, until the packets were no longer dropped"
     return ""
 
 

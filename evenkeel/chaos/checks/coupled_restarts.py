@@ -26,7 +26,11 @@ def evaluate(changes: Sequence[Change], targeted: Collection[str], injected: flo
     `history` has the polls of these pods. Restart counts are cumulative, so failed polls hide nothing as long as one
     succeeded before the injection and one after `CASCADE_WINDOW_S`. The highest counts before and after are compared,
     because a cached response may be stale.
+
+    A leader that restarted after it lost its Lease does not fail the check. `injected` is the monotonic time of the
+    injection.
     """
+    # `NEVER` is infinity, so this is the time of the latest successful poll.
     last_poll = history.last_success(NEVER)
     if history.last_success(injected) is None or last_poll is None or last_poll < injected + CASCADE_WINDOW_S:
         message = (
@@ -45,16 +49,16 @@ def evaluate(changes: Sequence[Change], targeted: Collection[str], injected: flo
         if pod not in after:  # the old state is the one at the injection
             _record_restarts(before, pod, change.old)
         _record_restarts(after, pod, change.new)
-    restarted = {pod: count - before.get(pod, count) for pod, count in sorted(after.items()) if pod not in targeted}
+    new_restarts = {pod: count - before.get(pod, count) for pod, count in sorted(after.items()) if pod not in targeted}
     former_leaders = _former_leaders(changes, injected)
     cascaded = [
-        f"{pod} ({count} time(s))" for pod, count in restarted.items() if count > 0 and pod not in former_leaders
+        f"{pod} ({count} time(s))" for pod, count in new_restarts.items() if count > 0 and pod not in former_leaders
     ]
     hit = ", ".join(sorted(targeted))
     if cascaded:
         return checked(CHECK_NAME, False, f"{', '.join(cascaded)} restarted, although the fault only hit {hit}")
     message = f"no other pod of the control plane restarted within {last_poll - injected:.1f} s of {hit}"
-    if lost_lease := [pod for pod, count in restarted.items() if count > 0]:
+    if lost_lease := [pod for pod, count in new_restarts.items() if count > 0]:
         message += f", except {', '.join(lost_lease)}, which had to because it could not renew its Lease"
     return checked(CHECK_NAME, True, message)
 
@@ -66,6 +70,7 @@ def _record_restarts(highest: dict[str, int], pod: str, state: StaticPod | None)
 
 def _former_leaders(changes: Sequence[Change], injected: float) -> set[str]:
     """Return the pods of leaders whose Lease was acquired again after the injection, by them or by another pod."""
+    # A Lease's state is (holder, transitions), and a static pod is named COMPONENT-NODE.
     return {
         f"{change.subject.removeprefix(LEASE_PREFIX)}-{holder_hostname(change.old[0])}"
         for change in changes

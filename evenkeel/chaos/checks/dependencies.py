@@ -1,6 +1,7 @@
 """Turns the observations of a fault on edges into one outcome and one check for each edge.
 
-An edge is the calls from one workload to one of its dependencies.
+An edge is the calls from one workload, the *caller*, to one of its dependencies. The fault has *hit* an edge if its
+packet filter matched at least one packet of those calls.
 """
 
 from __future__ import annotations
@@ -88,9 +89,14 @@ def describe(outcome: DependencyOutcome) -> str:
 
 
 def _contradicted(outcome: DependencyOutcome, disturbed: Sequence[Target], *, is_only_cause: bool) -> DependencyOutcome:
-    """Return the outcome of an edge whose probes succeeded while these requests of the locustfile failed."""
+    """Revise the outcome of an edge whose probes succeeded while the `disturbed` Locust requests failed.
+
+    The caller counts as failing if nothing else can explain the failures (`is_only_cause`), they began only with the
+    fault, and there are enough of them. Otherwise its response is unknown.
+    """
     worst = max(disturbed, key=lambda target: target.failed)
     evidence = f"{worst.failed} of {worst.requests} requests {worst.name} of the locustfile failed, but no probe did"
+    # The timeline also covers the time before the fault, whereas `failed` counts only the failures since then.
     failed_before = sum(bucket.failed for bucket in worst.timeline) > worst.failed
     if is_only_cause and not failed_before and worst.failed >= caller_behavior.MIN_FAILURES:
         recovers = Recovery.UNKNOWN if _fails_last(worst) else outcome.recovers
@@ -144,13 +150,13 @@ def _outcome(
         ended=history.times.rollback_started,
     )
     response, evidence = caller_behavior.response(series, periods, starved=starved)
-    unsent = {probe.name for probe in history.probes.required if probe.application == outcome.caller}
-    unsent -= {probe_series.target.name for probe_series in series}
+    unsent_probes = {probe.name for probe in history.probes.required if probe.application == outcome.caller}
+    unsent_probes -= {probe_series.target.name for probe_series in series}
     if history.record.problems:
         doubt = history.record.problems[0]
     else:
         doubt = "" if ran_to_end and history.edges.observations else ENDED_EARLY
-    if response.strength is Strength.SOFT and (doubt or unsent):
+    if response.strength is Strength.SOFT and (doubt or unsent_probes):
         response = Response.UNKNOWN
         evidence = f"no request failed, but {doubt or 'not every probe was sent'}"
     recovers, detail = _recovery(history, observation, series, response)
@@ -166,7 +172,12 @@ def _outcome(
 def _recovery(
     history: History, observation: EdgeObservation, series: Sequence[ProbeSamples], response: Response
 ) -> tuple[Recovery, str]:
-    """Return the recovery and its evidence. Probes that succeed count only if the connections were really broken."""
+    """Return whether the caller recovered after the rollback, and the evidence.
+
+    The fault ends by resetting the caller's connections, to test whether it reconnects. Successful probes prove a
+    recovery only if every connection was reset, no pod was replaced, and the caller really uses the dependency again.
+    """
+    # Whether the caller was given all the time that it is allowed, and still did not become healthy.
     waited = (
         history.probes.until - history.times.rollback_finished >= history.healthy_within_s
         and history.times.healthy == NEVER

@@ -1,4 +1,8 @@
-"""Keeps a node failure whose pods were evicted early from looking milder than it is."""
+"""Keeps a node failure whose pods were evicted early from looking milder than it is.
+
+To save time, Evenkeel may delete the pods of a failed node before their tolerations end. `skipped_s` is the waiting
+time that this has saved.
+"""
 
 from __future__ import annotations
 
@@ -26,11 +30,11 @@ def allow_for(history: History, target: Target) -> Target:
     """
     if not history.times.skipped_s or target.kind.startswith("api-"):
         return target
-    evicted, lifted = map(history.clock.to_unix_time, (history.times.evicted_early, history.times.rollback_started))
+    evicted, ended = map(history.clock.to_unix_time, (history.times.evicted_early, history.times.rollback_started))
     windows = [
         window
         for window in target.outage_windows
-        if evicted < parse_timestamp(window.end) and parse_timestamp(window.start) < lifted
+        if evicted < parse_timestamp(window.end) and parse_timestamp(window.start) < ended
     ]
     if sum(window.failed for window in windows) < MIN_FAILED_REQUESTS:
         return target

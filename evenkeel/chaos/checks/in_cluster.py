@@ -1,4 +1,8 @@
-"""Combines the samples of the probe pods into one result for each route to an application."""
+"""Combines the samples of the probe pods into one result for each route to an application.
+
+A *client* is one probe pod, and a *target* is the result of one request that it repeats. A result is *cut short* if its
+outage was not seen to end by itself.
+"""
 
 from __future__ import annotations
 

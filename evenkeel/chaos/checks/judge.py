@@ -84,7 +84,11 @@ def _has_probes(history: History) -> bool:
 
 
 def _record_with_measurements(history: History, result: Result) -> ExperimentRecord:
-    """Return the history's record with the outages in `result`, and with what the probes have failed to measure."""
+    """Return the history's record with the outages in `result`, and with what the probes have failed to measure.
+
+    `hit_unprobed` says that the fault hit the applications, and one of them got no probe. `unmeasured` names those that
+    a test expects to survive, but that got no request with an outage limit.
+    """
     return replace(
         history.record,
         problems=(*history.record.problems, *_unsent_probes(history, result)),
@@ -193,6 +197,7 @@ def _locust(history: History, policy: Profile) -> tuple[list[Target], list[Check
 
 
 def _writes(history: History) -> Iterator[Check]:
+    """Yield the checks that no acknowledged write was lost, for the `--data` store and for the Kubernetes API."""
     if history.data_writes is not None:
         yield acknowledged_writes.of_data(history.data_writes, history.times, history.clock)
     if history.api_writes is not None:
@@ -223,11 +228,16 @@ def _fault_checks(history: History, policy: Profile) -> Iterator[Check]:
 
 
 def _ends_of_outages(history: History, targets: Sequence[Target]) -> Iterator[RecoveryStep]:
-    """Yield the end of each target's longest outage, if a recovery ended it."""
+    """Yield a recovery step for the end of each target's longest outage.
+
+    An outage is skipped if it was not seen to end by itself (`cut_short`), or if its end coincides with that of a gap
+    in the probes during a run that lost its access to the cluster.
+    """
     for target in targets:
         if target.cut_short or not target.outage_windows:
             continue
         longest = max(target.outage_windows, key=lambda window: window.duration_s)
+        # A partial outage spans several windows, so the last window is taken as its end.
         end = (target.outage_windows[-1] if target.partial_outage_s else longest).end
         if history.record.lost_access and any(gap.end == end for gap in target.probe_gaps):
             continue  # nobody saw when, or whether, it recovered

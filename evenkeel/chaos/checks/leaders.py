@@ -23,6 +23,7 @@ def from_leases(elections: Sequence[Election], injected: float, wall: Callable[[
     for name, group in groupby(
         sorted(elections, key=lambda election: (election.name, election.at)), key=lambda election: election.name
     ):
+        # Keep only the states that a poll saw. The others were fetched later, and have no time of their own.
         states = [state for state in group if not state.intermediate]
         before = [state for state in states if state.at <= injected]
         if not before or not before[-1].holder:

@@ -4,6 +4,9 @@ Each operation must take effect at one instant between its start and its end, so
 one already seen. The search is that of Wing and Gong (Testing and verifying concurrent objects, 1993): it tries every
 order that the times allow, and backtracks when a result does not match. With Lowe's addition (Testing for
 linearizability, 2017), it never visits the same set of operations with the same value twice.
+
+The register is a single value that clients read, write and compare-and-swap. An operation's `done` says whether it
+succeeded. It is None if there was no response, in which case the operation is *in doubt*: it may have taken effect.
 """
 
 from __future__ import annotations

@@ -38,12 +38,14 @@ def evaluate(
     ]
     statuses = [status for status in recording.statuses if status.at >= period.start]
     problems = _problems(locust, statuses, evaluated, limit_s)
-    doubted = {PASS} if problems else set()
+    doubted_verdicts = {PASS} if problems else set()
     if (saturated := saturated_fraction(statuses)) > MAX_SATURATED_TIME_FRACTION:
         problems.append(f"Locust itself was the bottleneck {saturated:.0%} of the time: {CPU_HINT}")
-        doubted = {PASS, FAIL}  # an overloaded Locust may have caused the timeouts itself
+        doubted_verdicts = {PASS, FAIL}  # an overloaded Locust may have caused the timeouts itself
     targets = [
-        replace(target, verdict=UNKNOWN, reason=f"see the check {CHECK_NAME}") if target.verdict in doubted else target
+        replace(target, verdict=UNKNOWN, reason=f"see the check {CHECK_NAME}")
+        if target.verdict in doubted_verdicts
+        else target
         for target in targets
     ]
     hosts = join_truncated(recording.hosts or ["no host"])
@@ -65,6 +67,7 @@ def _problems(
         return problems or ["Locust reported nothing during the disruption"]
     max_blocked_s = math.inf if limit_s is None else max(limit_s, locust.timeout_s)
     problems += recording.user_problems(statuses, locust.users, max_blocked_s)
+    # Once there are too many request names, further requests are recorded under this single name.
     if OTHER_NAMES in evaluated:
         problems.append(TOO_MANY_NAMES)
     if limit_s is None:  # the fault is meant to cause an outage, but not one that outlasts it

@@ -1,4 +1,4 @@
-"""Tells `allowed_outage` which service each client of an experiment measures."""
+"""Finds the longest outage that the policy allows for each client of an experiment, such as a probe."""
 
 from __future__ import annotations
 
@@ -26,7 +26,11 @@ class ClientLimits(Struct, frozen=True):
     max_outage_s: float | None = None  # the limit that a test asserts, which overrides the policy's
 
     def of_probe(self, policy: Profile, target: Target) -> OutageLimit:
-        """Return the limit of a probe. What a test asserts applies only to the applications under test."""
+        """Return the longest outage allowed for a probe.
+
+        A limit that a test asserts applies only to the applications under test. A probe of anything else, such as the
+        API server or another workload, gets the policy's limit, or none if the fault is meant to stop what it calls.
+        """
         if target.kind in OBSERVED_ONLY_KINDS:
             return NO_LIMIT
         if target.application in self.services:

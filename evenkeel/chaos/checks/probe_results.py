@@ -36,7 +36,8 @@ ONGOING_OUTAGE_TOLERANCE_S = 1.0
 def targets(history: History, policy: Profile, recording: ProbeRecording) -> list[Target]:
     """Return the result for each target, from the start of the baseline until the prober was stopped.
 
-    Failures do not count while the reference target may have been unavailable.
+    A target is one request that the prober repeats. No fault affects the *reference* target, so its failure means that
+    the measuring machine had a problem. The failures of other targets at that time do not count.
     """
     since, until = history.probes.since, history.probes.until
     samples = {
@@ -81,6 +82,8 @@ def _target(
 ) -> Target:
     """Return the result for one probe: its outage judged against its limit, its latencies and its timeline."""
     limits, times = history.limits, history.times
+    # If the policy limits the share of failed requests for this fault, a separate check judges scattered failures, and
+    # they do not also count as a partial outage. That does not apply if a test has set its own outage limit.
     is_overridden = limits.max_outage_s is not None and target.application in limits.services
     is_share_limited = not is_overridden and "failed-percent" in policy.budgets.get(limits.fault, {})
     evaluated = evaluate_outage(
@@ -166,7 +169,7 @@ def _cut_short(history: History, target: config.Target, samples: Sequence[Sample
     if not history.has_rollback:
         return False
     if history.recovered and target.kind not in history.limits.stopped:
-        # The recovery may have been concluded from probes that had not all arrived.
+        # The cluster seemed to have recovered, but failed probes may have arrived after that was concluded.
         return any(
             window.start + ONGOING_OUTAGE_TOLERANCE_S <= times.rollback_started < window.end
             for window in measured.windows
@@ -177,7 +180,11 @@ def _cut_short(history: History, target: config.Target, samples: Sequence[Sample
 
 
 def _verdict(measured: Outage, limit_s: float | None, *, stops: bool) -> Verdict:
-    """Return the verdict on an outage. Without a limit, or if the fault `stops` the target, no outage is too long."""
+    """Return the verdict on an outage.
+
+    Without a limit, any failed request makes it unknown, unless the fault is meant to stop the target (`stops`). With a
+    limit, it is unknown if gaps in the measurement could hide an outage over that limit.
+    """
     if measured.requests == 0:
         return UNKNOWN
     if limit_s is None:

@@ -41,8 +41,9 @@ def phases(steps: Iterable[RecoveryStep], injected: float, clock: Clock) -> list
 
 def checks(history: History, policy: Profile) -> list[Check]:
     """Return a check for each step that the recovery requires, such as a takeover."""
-    timed = [_check(history, policy, step) for step in history.cluster.steps if step.poller]
-    return allow_for_early_end(timed) if history.cut_short else timed
+    # Only a required step has a `poller`, which names the polls that can show it.
+    step_checks = [_check(history, policy, step) for step in history.cluster.steps if step.poller]
+    return allow_for_early_end(step_checks) if history.cut_short else step_checks
 
 
 def _check(history: History, policy: Profile, step: RecoveryStep) -> Check:
@@ -126,10 +127,10 @@ def _evaluate_observed(
     if seconds - MAX_IGNORED_GAP_S <= limit:
         return PASS, message
     previous_poll = history.last_success(at - 0.001)  # the poll before the one that showed the step
-    unread = 0.0 if previous_poll is None else at - previous_poll
-    if unread <= 2 * MAX_IGNORED_GAP_S or seconds - unread > limit:
+    unread_s = 0.0 if previous_poll is None else at - previous_poll
+    if unread_s <= 2 * MAX_IGNORED_GAP_S or seconds - unread_s > limit:
         return FAIL, message
-    gap = f"{history.kind} could not be read in the {unread:.1f} s before that"
+    gap = f"{history.kind} could not be read in the {unread_s:.1f} s before that"
     return UNKNOWN, f"{message}; {gap}{history.last_error_suffix(until)}"
 
 
@@ -141,9 +142,12 @@ def _evaluate_missing(
     if last is None:
         gap = f"{history.kind} could never be read{history.last_error_suffix(until)}"
     elif step.transient:
+        # The state may have begun and ended between two polls, so any gap in the polls can hide it.
         gap = history.describe_gap(injected, until)
     elif injected < last and (until - last <= MAX_POLL_GAP_S or (limit is not None and last - injected > limit)):
-        gap = ""  # a lasting state would have been observed, or was already too late
+        # The state would have lasted, and the last poll came near the end or after the time limit. So the step
+        # certainly did not happen in time.
+        gap = ""
     else:
         gap = f"{history.kind} were last read {last - injected:.1f} s after the injection"
         gap += history.last_error_suffix(until)

@@ -60,15 +60,20 @@ class OutageSeries(Struct):
         self.of_interest = merge_intervals(self.of_interest)
 
     def add(self, sample: Sample) -> None:
-        """Add the next sample in order of completion."""
+        """Add a sample, and reduce the current slice first if it is full.
+
+        Samples arrive in the order in which they finished, so each waits in `_early` until all earlier ones have
+        arrived. Those that were due before the observation began (`zero`) are dropped. A slice ends when the target is
+        healthy, if possible, so that it does not split an outage.
+        """
         self._early[sample.seq] = sample
-        while (due := self._early.pop(self._next, None)) is not None:
+        while (next_sample := self._early.pop(self._next, None)) is not None:
             self._next += 1
-            if due.scheduled <= self.zero:
+            if next_sample.scheduled <= self.zero:
                 continue
             if len(self._slice) >= MAX_SLICE_SAMPLES or (len(self._slice) >= SLICE_SAMPLES and self._is_healthy()):
                 self._reduce(None)
-            self._slice.append(due)
+            self._slice.append(next_sample)
 
     def finish(self, until: float) -> None:
         """Evaluate the remaining samples. The target should have been probed until `until`."""
@@ -141,10 +146,16 @@ class OutageSeries(Struct):
         ]
 
     def outage(self, windows: Sequence[Window], period: Interval, requests: int) -> Outage:
-        """Return the outage that consists of `windows`, and of the gaps that touch `period`."""
+        """Return an `Outage` made of `windows`, and of the measurement gaps (holes) that overlap `period`.
+
+        Its upper bound `at_most` is the longest window plus its error bar, or the longest gap, because the target may
+        have been down throughout a gap.
+        """
         interval_s = self.target.interval_s
         holes = [hole for hole in self.holes if hole.start < period.end and period.start < hole.end]
-        margin_s = SUCCESS_THRESHOLD * interval_s  # fewer successes between two gaps do not end an outage
+        # Merge the gaps that have too few successes between them to end an outage. The margin that is added for this is
+        # subtracted again below.
+        margin_s = SUCCESS_THRESHOLD * interval_s
         unseen = merge_intervals(Interval(hole.start - interval_s, hole.end + margin_s) for hole in holes)
         bounds = [
             *(gap.length - margin_s for gap in unseen),

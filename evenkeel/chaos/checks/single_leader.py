@@ -82,6 +82,8 @@ def evaluate(
             )
             # The seconds by which the takeover preceded the expiry, with the renewal truncated to its second.
             early = old.duration_s - CLOCK_SKEW_TOLERANCE_S - (gap + renewed.microsecond / 1e6)
+            # `complete` means that all versions of the Lease between the two polls are known. Otherwise a release or a
+            # later renewal may have been missed.
             if early > 0 and new.complete:
                 violations.append(message)
             elif early > 0:

@@ -47,7 +47,11 @@ class Contention(msgspec.Struct, frozen=True):
         )
 
     def explains_delay(self, seconds: float, limit_s: float) -> bool:
-        """Return whether the contention can explain a duration of `seconds` where an idle machine needs `limit_s`."""
+        """Return whether the contention can explain a duration of `seconds` where an idle machine needs `limit_s`.
+
+        If other work leaves a quarter of the CPUs, everything may take four times as long. The factor is kept between
+        `MIN_SLOWDOWN` and 20.
+        """
         slowdown = max(MIN_SLOWDOWN, 1 / max(0.05, 1 - self.other_work_cpu_fraction))
         return self.starved and seconds <= (limit_s + RECOVERY_DELAY_ALLOWANCE_S) * slowdown
 
@@ -126,8 +130,11 @@ def _target(target: Target, measured: Contention) -> Target:
     if target.verdict != FAIL or target.budget_s is None:
         return target
     congested = _is_congested(target)
+    # An outage that was not seen to end stays a failure, unless slow successes point to a lack of CPU.
     if target.cut_short and not congested:
         return target
+    # Starvation can cause scattered timeouts for any length of time, so then only the longest continuous outage needs
+    # an explanation. Otherwise the whole partial outage does (`affected_s`).
     sporadic = congested or target.partial_share < SPORADIC_TIMEOUT_FRACTION
     if not measured.explains_delay(target.longest_outage_s if sporadic else target.affected_s, target.budget_s):
         return target

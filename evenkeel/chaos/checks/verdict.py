@@ -1,4 +1,8 @@
-"""Decides the verdict of an experiment from its record. It never passes if the fault is not proven or not measured."""
+"""Decides the verdict of an experiment from its record. It never passes if the fault is not proven or not measured.
+
+A *block* is one fault with its measurements, and `record.inner` has the faults that were nested in it. A *target* is
+the result of one repeated request, and its `budget_s` is the longest outage allowed.
+"""
 
 from __future__ import annotations
 
@@ -26,6 +30,7 @@ def decide(record: ExperimentRecord) -> Decision:
     assertions and a plan's weaknesses can only make the verdict worse.
     """
     decision = _worst(_of_block(record), [decide(inner) for inner in record.inner])
+    # `evenkeel prove` has discarded this fault, because it overloaded the cluster or somebody interfered.
     if record.set_aside is not None:
         decision = Decision(NOT_APPLICABLE if record.set_aside.is_repeated else UNKNOWN, record.set_aside.reason)
     if record.assertions is not None and decision.verdict == PASS:
@@ -97,7 +102,11 @@ def describe_changes(record: ExperimentRecord) -> str:
 
 
 def _undisturbed(record: ExperimentRecord) -> Decision:
-    """Return the decision that the block would have if nobody else had changed anything."""
+    """Return the decision that the block would have if nobody else had changed anything.
+
+    The first rule that applies decides. After that, a stop condition rules out a pass, and new findings of the audit
+    after the fault turn a pass into a failure.
+    """
     decision = _not_run(record) or _unproven(record) or _failed(record) or _uncertain(record) or _passed(record)
     if record.starvation and decision.verdict == UNKNOWN:
         decision = Decision(UNKNOWN, f"{record.starvation}; {decision.reason}")
@@ -149,8 +158,8 @@ def _failed(record: ExperimentRecord) -> Decision | None:
     decide the verdict, so that a failure is confirmed first and can be waived.
     """
     # `failures` maps the message of each failure to whether a weakness explains it.
-    late = [target for target in record.targets if target.verdict == FAIL]
-    failures = {explain(target): record.has_explained_outages and target.kind == "app" for target in late}
+    over_limit = [target for target in record.targets if target.verdict == FAIL]
+    failures = {explain(target): record.has_explained_outages and target.kind == "app" for target in over_limit}
     failures |= dict.fromkeys(_checks_with(FAIL, record), False)
     if record.awaited_health and not (record.healthy or record.interrupted or record.lost_access):
         failures |= dict.fromkeys(record.problems or ["not healthy again"], record.has_explained_health)

@@ -5,6 +5,8 @@ Each figure is a pure function of the client's call history. If the history can'
 
 A fault is *lifted* when its rollback begins, if it keeps disrupting until then, as a freeze does. A call is *released*
 if it hung until that moment and then succeeded. Such a success is due to the rollback, and not to the application.
+
+A *span* is the part of the history that a figure covers. `NEVER` is infinity, and is the time of what did not happen.
 """
 
 from __future__ import annotations
@@ -72,7 +74,11 @@ def span_of(history: CallHistory, fault: FaultTimes | None = None) -> Span:
 
 
 def errors(span: Span) -> dict[str, int]:
-    """Return how often each error occurred, the most frequent first."""
+    """Return how often each error occurred, the most frequent first.
+
+    Finding no error raises `NotMeasuredError` if calls still hung when a fault was lifted, because they might have
+    failed without the rollback.
+    """
     _require_no_stall(span.history, span.start, span.end)
     found = Counter(call.error for call in _representative_calls(span) if call.error)
     if not found:
@@ -157,6 +163,7 @@ def max_outage_s(span: Span) -> float:
     for name, named in by_name(calls).items():
         if any(call.error or call.duration_s > RESOLUTION_S for call in named):
             named += _until_recovery(named, later.get(name, ()))
+            # The calls after the span now count too, so the relay must also have worked for them.
             _require_path(span.history, span.end, named[-1].end)
             outage = compute_outage(named, since=span.start, until=span.end)
             longest_s = max(longest_s, outage.proven_s, outage.longest + outage.error_bar)
@@ -164,12 +171,17 @@ def max_outage_s(span: Span) -> float:
 
 
 def succeeding(history: CallHistory, since: float) -> bool | None:
-    """Return whether the calls from `since` on succeed steadily, or None if it is too early to tell."""
+    """Return whether the calls from `since` on succeed steadily, or None if it is too early to tell.
+
+    That takes no failure, at least `SUCCESS_THRESHOLD` calls and `STEADY_S` seconds. The latest calls of each name must
+    have succeeded too, even if they were made before `since`.
+    """
     if history.problem:
         raise NotMeasuredError(history.problem)
     recent = history.between(since, NEVER)
     if any(call.error for call in recent):
         return False
+    # Calls that a slow or broken relay affected are unmeasured, so only the calls after them are evidence.
     since = max([since, *(ended for _, ended in history.unmeasured)])
     new = [call for call in recent if call.start >= since]
     if len(new) < SUCCESS_THRESHOLD or not history.is_complete(max(new[0].end, since + STEADY_S)):
@@ -262,6 +274,7 @@ def _calls(span: Span) -> list[Call]:
     history = span.history
     if history.problem:
         raise NotMeasuredError(history.problem)
+    # `ended_within` names a fault, such as a rollout, that was still under way when the client ended.
     if history.ended_within and span.end >= history.end:
         raise NotMeasuredError(
             f"the client ended too early to see the outage of {history.ended_within}; "
@@ -283,8 +296,9 @@ def _representative_calls(span: Span) -> list[Call]:
     """
     calls = _calls(span)
     for fault in span.faults:
-        for step in (fault.rollback_finished, fault.healthy):
-            start, end = max(fault.injected, span.start), min(step, span.end)
+        # Check two periods: from the injection until the rollback had finished, and until the cluster was healthy.
+        for fault_end in (fault.rollback_finished, fault.healthy):
+            start, end = max(fault.injected, span.start), min(fault_end, span.end)
             made = span.history.between(start, end)
             pause_s = _longest_pause_s(made, start, end)
             if pause_s > max(RESOLUTION_S + JITTER_S, (end - start) / 2) and all(call.ok for call in made):
@@ -310,6 +324,7 @@ def _weighted_calls(span: Span) -> list[tuple[Call, int]]:
     usual_s = {name: median(call.duration_s for call in named) for name, named in by_name(span.history.calls).items()}
 
     def hung_s(call: Call, next_start: float, since: float = -NEVER) -> float:
+        """Return how long a failed or late call hung between `since` and the next call, or 0 for any other call."""
         until = min(call.end, next_start)
         is_late = _is_late(until - call.start, usual_s[call.name])
         return until - max(call.start, since) if call.error or is_late else 0.0

@@ -146,6 +146,7 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
             failed += window.failed
             share = failed / max(failed, round(window.position.end - first.position.start, 3))
             required_share = MIN_FAILED_FRACTION if bursts >= min_bursts else MAJORITY_FAILED_FRACTION
+            # End at the last failure, but count no more of this window than its proven length.
             end = min(window.last_failed, window.start + window.at_least)
             if share >= required_share and end - first.start > longest.length:
                 longest = PartialOutage(first.start, end, share)
@@ -279,7 +280,10 @@ class _UnhealthyPeriod:
         self.end = self.at_most = 0.0
 
     def add_failure(self, call: Call, position: float, success_threshold: int) -> None:
-        """Add a failed call. `position` is its number among all calls that were due."""
+        """Add a failed call. `position` is its number among all calls that were due.
+
+        A failure after a success, or the first one, begins a new *burst* of consecutive failures.
+        """
         if self.successes and self.positions and round(position - self.positions[-1]) > success_threshold:
             self.failed.append([])  # probes are missing, so the target may have recovered since the last failure
         self.bursts += bool(self.successes) or not self.positions
@@ -299,14 +303,18 @@ class _UnhealthyPeriod:
         return self
 
     def window(self) -> Window:
-        """Return the outage window of a period that has failures."""
-        parts = [part for part in self.failed if part]
-        start = parts[0][0].due
-        if isinstance(parts[0][0], Sample):  # a prober keeps sending, so only the start times of failures are proof
-            at_least = max(part[-1].start - part[0].start for part in parts)
+        """Return the outage window of a period that has failures.
+
+        Its `duration` leaves out the holes. Its lower bound `at_least` comes from a single run of failures, because the
+        target may have recovered unseen between two runs.
+        """
+        runs = [run for run in self.failed if run]
+        start = runs[0][0].due
+        if isinstance(runs[0][0], Sample):  # a prober keeps sending, so only the start times of failures are proof
+            at_least = max(run[-1].start - run[0].start for run in runs)
             end = self.end
         else:  # this client may wait for each response, so the time that it waited counts as failing
-            end = max(call.end for call in parts[0])
+            end = max(call.end for call in runs[0])
             at_least = end - start
         duration = end - start - sum(hole.length for hole in self.holes if hole.start > start)
         return Window(
@@ -317,7 +325,7 @@ class _UnhealthyPeriod:
             at_least=at_least,
             failed=len(self.positions),
             bursts=self.bursts,
-            last_failed=parts[-1][-1].start,
+            last_failed=runs[-1][-1].start,
             position=Interval(self.positions[0], self.positions[-1] + 1),
         )
 

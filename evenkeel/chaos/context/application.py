@@ -97,7 +97,8 @@ def fault_permissions(declared: Iterable[Permission], applications: Sequence[App
     first = applications[0]
     namespace = first.namespace
     needed = [permission.within(namespace) for permission in declared]
-    # A Deployment keeps its revisions in ReplicaSets, and a StatefulSet or DaemonSet in ControllerRevisions.
+    # A fault that deletes ReplicaSets removes the revision that it has rolled out. A StatefulSet or DaemonSet keeps its
+    # revisions in ControllerRevisions instead.
     deletes_revisions = Permission("delete", "replicasets", "apps", namespace) in needed
     if first.kind in CONTROLLER_REVISION_KINDS and deletes_revisions:
         equivalents = {"deployments": _api_kind(first.kind).plural, "replicasets": "controllerrevisions"}
@@ -109,6 +110,7 @@ def fault_permissions(declared: Iterable[Permission], applications: Sequence[App
     patch = Permission("patch", "deployments", "apps", namespace)
     if first.kind == STATEFUL_SET and patch in needed:
         needed[needed.index(patch)] = replace(patch, resource="statefulsets")
+    # A custom resource that rolls out pods, such as an Argo Rollout, is patched like a Deployment.
     if patch in needed:
         kinds = [_api_kind(app.kind) for app in applications if app.is_custom and app.kind in ROLLOUT_KINDS]
         needed += [Permission("patch", kind.plural, kind.group, namespace) for kind in kinds]
@@ -187,7 +189,8 @@ def owner_of(rest: Rest, pod: Pod) -> Application:
         if deployment is not None and matches(deployment.spec.selector, pod.labels):
             return app
     app = Application(kind, pod.namespace, name)
-    # Nothing replaces a pod without a controller, and those of a Job may finish.
+    # Any other controller is assumed to want as many pods as it has now. That does not apply to a Job, whose pods may
+    # finish, or to a pod without a controller, which nothing replaces.
     return app if kind in (POD, _JOB) else replace(app, replicas=len(_running_pods(rest, app)))
 
 
@@ -220,7 +223,10 @@ def _equivalent_of_pods(rest: Rest, app: Application) -> StatefulSet:
 
 
 def rollout_obstacle(rest: Rest, app: Application) -> str:
-    """Return why a custom resource can't get a test revision, or an empty string. Raises `RestError`."""
+    """Return why a fault can't roll out a changed template of this custom resource. Raises `RestError`.
+
+    The result is empty if it can, and for any built-in workload.
+    """
     return CUSTOM_WORKLOADS[app.kind].rollout_obstacle(rest.get(api_path(app), CustomResource)) if app.is_custom else ""
 
 
@@ -274,9 +280,9 @@ def resolve(rest: Rest, app: Application) -> Application:
     selected = [
         Application(type(candidate).__name__, app.namespace, candidate.name, app.name) for candidate in matching
     ]
-    if all(
-        candidate.spec.replicas == 0 for candidate in matching
-    ):  # a Rollout may take its template from such a Deployment
+    # If no built-in workload matches, or only ones that are scaled to zero, a custom resource may run the pods. An Argo
+    # Rollout, for example, can take its template from a Deployment without replicas.
+    if all(candidate.spec.replicas == 0 for candidate in matching):
         selected = _custom_workloads(rest, app, service) or selected
     if len(selected) == 1:
         return selected[0]

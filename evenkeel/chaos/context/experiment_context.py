@@ -31,7 +31,11 @@ class OtherFaults(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ExperimentContext(msgspec.Struct):
-    """Everything that a fault acts on. Nothing is cached, because a fault changes the cluster's state."""
+    """Everything that a fault acts on. Nothing is cached, because a fault changes the cluster's state.
+
+    A *block* is the period in which one fault is in place. Blocks can be nested, and `other_faults` says what the other
+    open blocks have hit. A *bystander* is an application that is measured, but that the fault does not target.
+    """
 
     cluster: Cluster
     rest: Rest
@@ -68,7 +72,11 @@ class ExperimentContext(msgspec.Struct):
         return list(dict.fromkeys([*self.applications, *self.awaited_applications]))
 
     def take_over(self, inner: ExperimentContext) -> None:
-        """Take over the wait for the health of an inner block that ended before its applications had recovered."""
+        """Make this block also wait for the applications of an `inner` block, which ended before they had recovered.
+
+        An application stays a bystander only if neither block targets it. Nodes and the control plane must become
+        healthy too, unless both blocks hit only pods.
+        """
         targets = {app for block in (self, inner) for app in block.all_applications if app not in block.bystanders}
         self.awaited_applications += inner.all_applications
         self.bystanders = [app for app in self.all_applications if app not in targets]
@@ -180,6 +188,7 @@ class ExperimentContext(msgspec.Struct):
         A failed API request is returned as a problem instead of being raised.
         """
         try:
+            # Nodes and the control plane are left out for a fault on pods, and in a run confined to one namespace.
             unhealthy = [] if self.only_pods or self.cluster.confined_to else require_healthy(self.unaffected_state())
             problems = [f"{refusal.object} {refusal.observed}" for refusal in unhealthy]
             return problems + [problem for app in self.all_applications for problem in self._application_problems(app)]
@@ -243,7 +252,10 @@ def desired_replicas(workload: Workload) -> int:
 
 
 def is_rolling_out(workload: Workload) -> bool:
-    """Return whether the workload's controller is still replacing pods, or has not observed the latest spec."""
+    """Return whether the workload's controller is still replacing pods, or has not observed the latest spec.
+
+    The rollout has finished once each relevant pod count in the status equals the desired number of replicas.
+    """
     observed = workload.status.observed_generation
     if not observed:
         return False  # the controller has not reported a status

@@ -66,6 +66,9 @@ def list_pods(rest: Rest, namespace: str, selector: str) -> list[Pod]:
 def find(rest: Rest, namespace: str, selector: str = "") -> LabelledSystem:
     """Return the system whose leader matches `selector`. Without a selector, look for a known operator's leader label.
 
+    The other members are the pods with the same cluster label of that operator, or else those of the leader's
+    StatefulSet.
+
     Raises:
         NoLeaderError: There is no leader or there are several, or the other members can't be determined.
         RestError: A request failed, or the API server rejected the selector.

@@ -14,7 +14,7 @@ def check_options(settings: Settings) -> None:
     """Check `--prometheus-url` and `--grafana-url` before the first experiment.
 
     Raises:
-        WatcherError: A setting is invalid, or Prometheus does not respond.
+        MonitoringConfigError: A setting is invalid, or Prometheus does not respond.
         ClusterError: The kubeconfig can't be used.
         ProfileError: The profile is invalid.
     """

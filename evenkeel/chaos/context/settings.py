@@ -101,7 +101,9 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         return parse_edges(self.edges, self.namespace)
 
     def load_profile(self) -> Profile:
-        """Return the requested profile, or the one detected for the cluster, with the measured dependencies.
+        """Return the requested or detected profile, with the policy and the file of measured dependencies applied.
+
+        On a copy of an environment on kind, settings that refer to real systems or to absent Services are left out.
 
         Raises:
             ClusterError: The cluster can't be reached to detect its distribution.
@@ -153,7 +155,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         """
         cluster = clusters.open_cluster(self.cluster, self.kubeconfig, self.context)
         cluster.confined_to = _select_namespace(self.namespace, self.cluster, self.kubeconfig, self.context)
-        # Only a named policy has these keys, so this needs no detection and works while the API is down.
+        # Only a policy that the user has named may configure node access and probe pods. It is read directly, because
+        # `load_profile` may ask the API server for the distribution, and the API may be down.
         if self.policy and not on_kind.applies(self.cluster, self.environment):
             named = profiles.load(policy=Path(self._located(self.policy)))
             cluster.configure_node_access(named.nodes)

@@ -5,6 +5,9 @@
 Blocks can be nested. An inner block treats the pods and nodes that the other open blocks have hit as unavailable. It
 rolls back only its own changes, and waits only until its applications are as healthy as they were when it began. The
 enclosing block later waits for full health.
+
+Each block keeps its state in a *run* (`ExperimentRun`). A time in `run.times` is `NEVER`, which is infinity, until its
+event happens, so `run.times.injected < NEVER` means that the fault was injected.
 """
 
 from __future__ import annotations
@@ -139,6 +142,8 @@ class Block:
             self._account_for_others()
             preparation.check(run)
             self.clients.check()
+            # A nested block shares the enclosing block's watchdog and journal. It notes which journal entries exist
+            # already, so that its own clean-up leaves them in place.
             if sessions := [other.session for other in self._other_runs() if other.session is not None]:
                 run.session = sessions[0]
                 self._earlier_entries = frozenset(entry.id for entry in run.session.journal.entries())
@@ -165,8 +170,10 @@ class Block:
             self.clients.start()
             injection.prepare(run)
             runs = (run, *self._other_runs())
+            # Keep the relay pod, which carries the test's connections to Services, off the nodes that any block hits.
             relay.avoid(run.context.cluster, {node for hit in runs for node in affected_nodes(hit.fault, hit.victim)})
             self.clients.before_injection()
+            # Also watch the fields that the fault will edit, in case somebody else overwrites them.
             self._changes.watch(dict.fromkeys(run.victim.paths, run.victim.fields))
 
     def require_sustainable(self) -> None:
@@ -185,6 +192,9 @@ class Block:
         """Inject the prepared fault, and wait for the proof that it took effect.
 
         If the proof does not come, this method still returns, and `run.times.proven` stays `NEVER`.
+
+        The fault is refused if a stop condition is met already. Otherwise the stop conditions are watched from now on,
+        and the `Sustainer` checks in the background that the fault stays in place.
         """
         with self._step():
             # Another thread has stopped the block, so nothing would roll back a fault that is injected now.
@@ -198,6 +208,7 @@ class Block:
             self._sustainer.start()
             with self._writing():
                 injection.inject(self.run)
+            # Read the fields that the fault has just edited, so that later changes are compared with its values.
             if self.run.victim.fields:
                 self._changes.read()
             with self.clients.verifying():
@@ -221,7 +232,11 @@ class Block:
             self.clients.after_observation()
 
     def stop(self) -> None:
-        """Roll the fault back and wait for a healthy cluster. A second call does nothing."""
+        """Roll the fault back and wait for a healthy cluster. A second call does nothing.
+
+        Before the rollback, the fault completes its proof, is checked to be still in place, and runs its own last
+        steps.
+        """
         run = self.run
         with self._step():
             recovery.finish(run, self._stack.runs)
@@ -241,6 +256,7 @@ class Block:
                 run.cut_short = True
                 progress.report(f"stop condition: {run.monitor.trigger.message}")
             elif run.fault.hits_only_pods:
+                # Delete the probe pods if they use up a ResourceQuota that the application needs to recover.
                 interference.yield_quota(run)
             self._roll_back()
             if run.times.injected < NEVER and run.awaits_health:
@@ -336,9 +352,10 @@ class Block:
                     self.stop()
 
     def _close(self, *, evaluate: bool) -> None:
-        """Roll back what is left, stop the clients and clean up.
+        """Roll back what is left, stop the clients and clean up. No further step of the block can run afterwards.
 
-        With `evaluate`, also read the final evidence and store the complete history.
+        After a signal or an exception such as KeyboardInterrupt, the run is marked as interrupted and can't pass. With
+        `evaluate`, this also reads the final evidence and stores the complete history.
         """
         run = self.run
         with run.monitor.uninterrupted():
@@ -399,8 +416,8 @@ class Block:
     @contextmanager
     def _writing(self) -> Iterator[None]:
         """Mark the enclosed edits as Evenkeel's own, so that no open block reports them as somebody else's changes."""
-        edits = bool(self.run.victim.fields) or self.run.fault.restores_values
-        with self._stack.own_writes.writing() if edits else nullcontext():
+        edits_objects = bool(self.run.victim.fields) or self.run.fault.restores_values
+        with self._stack.own_writes.writing() if edits_objects else nullcontext():
             yield
 
     def _roll_back_for_caller(self) -> None:
@@ -434,9 +451,11 @@ class Block:
 
     def _account_for_others(self) -> None:
         """Record in the context which pods and nodes the other blocks have hit, or are prepared to hit."""
-        finished = [run for block in self._stack.blocks for run in block._inner_runs if run.times.healthy == NEVER]
-        unfinished = [run for run in self._other_runs() if run.times.healthy == NEVER]
-        self.run.context.other_faults = _faults_of(unfinished + finished)
+        ended_unrecovered = [
+            run for block in self._stack.blocks for run in block._inner_runs if run.times.healthy == NEVER
+        ]
+        open_unrecovered = [run for run in self._other_runs() if run.times.healthy == NEVER]
+        self.run.context.other_faults = _faults_of(open_unrecovered + ended_unrecovered)
 
     def _others_in_place(self) -> list[Block]:
         """Return the other open blocks whose fault was injected and is not yet being rolled back."""
@@ -455,11 +474,13 @@ class Block:
         in_place = self._others_in_place()
         context.other_faults = _faults_of([block.run for block in in_place])
         problem = recovery.wait_healthy(self.run, self.clients.status)
-        # A nested block whose clients have no limits reports no problem, because the enclosing block waits again.
+        # A nested block reports an unhealthy cluster only if the policy's limits apply to its clients. Otherwise it
+        # leaves that to the enclosing block, which waits for health again.
         if problem and (self.clients.has_limits or not self.run.is_nested):
             self.run.problems.append(problem)
         if not self.run.is_ending_early:
             self.clients.after_recovery()
+        # `_inner_runs` are inner blocks that have already handed their wait over to this one.
         runs = [self.run, *self._inner_runs]
         applications = context.all_applications
         if self.run.times.healthy < NEVER and not any(map(context.is_hit_by_others, applications)):

@@ -135,6 +135,7 @@ class Probes(BlockClients):
         self.measurement.stop()
 
     def history(self) -> History:
+        """Return the history with all samples, and delete their file. Without an injection, it has no samples."""
         progress.report("evaluating")
         if self.run.times.injected == NEVER:
             return replace(super().history(), services=services.results(self.run, self.measurement))

@@ -57,9 +57,9 @@ def examine(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
     if cluster.confined_to:
         return _examine_namespace(cluster, distribution, profile)
     reasons = {capability: cluster.unsupported_reason(capability) for capability in Capability}
-    managed = not any(node.role == "control-plane" for node in cluster.nodes())
+    is_managed = not any(node.role == "control-plane" for node in cluster.nodes())
     node_access_method, power_control_method = cluster.describe_node_access()
-    refused = (
+    missing_permissions = (
         preflight.require_permissions(Rest.for_cluster(cluster), preparation.NODE_POD_PERMISSIONS, NODE_ROLE_ADVICE)
         if cluster.uses_node_pods
         else []
@@ -77,7 +77,7 @@ def examine(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
             Ability(
                 name=f"{fault.id} {experiment_file.relative_path(fault).stem}",
                 title=fault.title,
-                unavailable_reason=_why_not(fault, reasons, managed, refused),
+                unavailable_reason=_why_not(fault, reasons, is_managed, missing_permissions),
             )
             for fault in catalogue.all_faults().values()
         ],

@@ -111,6 +111,7 @@ class ObservingClients(BlockClients):
         if outside := [subject.target for subject in subjects if not subject.inside]:
             config = Config(targets=outside, samples=str(directory / SAMPLES_FILE), max_duration_s=MAX_DURATION_S)
             self._prober = self._clients.enter_context(Prober(config))
+        # The baseline must be long enough for a few successes in a row, even of the least frequent request.
         length_s = SUCCESS_THRESHOLD * max(subject.target.interval_s for subject in subjects)
         slowest_s = length_s + max(subject.target.timeout_s for subject in subjects)
         get_probe_pods = list if self._pods is None else self._pods.clients  # `list()` returns no pods
@@ -148,7 +149,7 @@ class ObservingClients(BlockClients):
         """
         period = Interval(self._since, self._clock.now())
         was_current = self._follower.is_current
-        gaps = self._follower.stop()
+        cluster_read_gaps = self._follower.stop()
         if self._pods is not None:
             self._pods.finish(period.end)
         self._clients.close()
@@ -161,14 +162,17 @@ class ObservingClients(BlockClients):
         ]
         from_pods = [outages for outages, subject in zip(series, self.plan.subjects, strict=True) if subject.inside]
         # `_read` fills the series with their samples, and yields the reasons why some samples may be missing.
-        breaks = [
+        interruptions = [
             *_read(self._prober, [outages for outages in series if outages not in from_pods], "the prober"),
             *_read(self._pods, from_pods, "the supervision of the probe pods"),
         ]
         if (suspended_s := sample.suspended_s() - self._suspended_s) > MAX_IGNORED_GAP_S:
-            breaks.append(f"this machine was suspended for {suspended_s:.1f} s, and later times are early by as much")
+            interruptions.append(
+                f"this machine was suspended for {suspended_s:.1f} s, and later times are early by as much"
+            )
         for outages in series:
             outages.finish(period.end)
+        # A hole is a period without samples.
         for outages in from_pods:
             outages.holes = [replace(hole, reason="no probe pod observed it") for hole in outages.holes]
         return Observation(
@@ -181,9 +185,14 @@ class ObservingClients(BlockClients):
             client_keys=client_keys(self.plan.profile),
             clock=self._clock,
             readings=self.measurement.objective_readings,
-            checks=[*checks, *self._gap_checks([*breaks, *self._uncovered(from_pods)], gaps, was_current=was_current)],
+            checks=[
+                *checks,
+                *self._gap_checks(
+                    [*interruptions, *self._uncovered(from_pods)], cluster_read_gaps, was_current=was_current
+                ),
+            ],
             unprobed=self.plan.unprobed,
-            continuous=not breaks,
+            continuous=not interruptions,
         )
 
     def _uncovered(self, from_pods: Sequence[OutageSeries]) -> Iterator[str]:

@@ -118,6 +118,7 @@ def namespace_manifests(faults: Sequence[Fault], namespace: str, custom: Sequenc
             needed.update(fault_permissions(fault.requirements.permissions, [app]))
     if len(namespaced) == len(faults):
         return _render(needed, faults, plan_in=namespace, confined_to=namespace)
+    # Some fault reaches beyond the namespace, so add its cluster-wide permissions and the read access of an audit.
     needed |= _cluster_permissions(faults, apps)
     for kind in auditor.readable_kinds():
         needed.update(allow("get list", kind.plural, kind.group))

@@ -44,19 +44,20 @@ def run(experiment: Experiment, settings: Settings, fault: Fault, *, audits: Aud
     """
     if audits is not None:
         audits.before()
+    # `hit` names the applications and pods that the fault hit, for the audit afterwards.
     conclusion, repeatable, hit = _attempt(experiment, settings, fault)
     first = conclusion.result()
-    changes = conclusion.record.interference
+    outside_changes = conclusion.record.interference
     disturbance = first.interference or conclusion.record.starvation or _stall(conclusion.record)
-    repeated = repeatable and bool(disturbance) and first.verdict == UNKNOWN
-    if repeated:
+    tries_again = repeatable and bool(disturbance) and first.verdict == UNKNOWN
+    if tries_again:
         progress.report(f"{disturbance}; trying once more")
         second = _attempt(experiment, settings, fault)[0]
         conclusion = _choose_attempt(conclusion, second)
-        changes = changes + second.record.interference
+        outside_changes = outside_changes + second.record.interference
     if audits is not None and conclusion.record.injected:
-        conclusion = conclusion.with_facts(audit=audits.after(hit, {change.subject for change in changes}))
-    return replace(conclusion.result(), repeated=repeated)
+        conclusion = conclusion.with_facts(audit=audits.after(hit, {change.subject for change in outside_changes}))
+    return replace(conclusion.result(), repeated=tries_again)
 
 
 def _stall(record: ExperimentRecord) -> str:
@@ -70,6 +71,7 @@ def _stall(record: ExperimentRecord) -> str:
     unknown = (target for target in record.targets if target.verdict == UNKNOWN and target.budget_s is not None)
     if any(gap.why in _STALLS for target in unknown for gap in target.probe_gaps):
         return "the prober got no CPU for a moment"
+    # A recovery step is unknown if it was seen after its time limit, but may have happened within it.
     for check in record.checks:
         if check.verdict == UNKNOWN and check.budget_s is not None and (check.seconds or 0) > check.budget_s:
             return f"{check.name} was seen too late to tell whether it met its limit"
@@ -81,12 +83,12 @@ def _choose_attempt(first: Conclusion, second: Conclusion) -> Conclusion:
 
     The second attempt counts, unless it injected nothing or passed with a different blast radius.
     """
-    starved, repeated = first.result(), second.result()
+    initial, retry = first.result(), second.result()
     # The first fault may have spread the pods over more nodes. A pass would then describe a better cluster than the
     # user had.
-    if repeated.injected is None or (repeated.verdict == PASS and repeated.blast_radius != starved.blast_radius):
-        return first.with_note(Check(name="retry", verdict=UNKNOWN, message=repeated.reason, affects_verdict=False))
-    return second.with_note(Check(name="first-attempt", verdict=UNKNOWN, message=starved.reason, affects_verdict=False))
+    if retry.injected is None or (retry.verdict == PASS and retry.blast_radius != initial.blast_radius):
+        return first.with_note(Check(name="retry", verdict=UNKNOWN, message=retry.reason, affects_verdict=False))
+    return second.with_note(Check(name="first-attempt", verdict=UNKNOWN, message=initial.reason, affects_verdict=False))
 
 
 def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[Conclusion, bool, set[str] | None]:
@@ -94,6 +96,9 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
 
     Return its conclusion, whether it is safe to repeat, and what the fault hit, for the audits. The last value has
     application names and pod UIDs, and is None if the fault is not limited to pods.
+
+    Only a built-in fault is safe to repeat, and only if the cluster recovered and neither a stop condition nor a signal
+    ended the run.
     """
     try:
         experiment_run = preparation.open_run(experiment, settings, fault)

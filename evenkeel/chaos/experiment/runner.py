@@ -109,6 +109,7 @@ def without_fault(name: str, settings: Settings, permissions: tuple[Permission, 
     The caller causes the disruption, proves it and waits for the recovery. `permissions` are those that the caller
     needs.
     """
+    # A block needs a `Fault`. This one injects nothing, and without `finish` it does not look for changed pods.
     change = ObservedChange()
     change.id, change.finish = name, None
     change.requirements = Requirements(permissions=permissions)
@@ -131,6 +132,7 @@ def run(name: str, settings: Settings, target: str = "", audits: Audits | None =
     chosen, fault = find_experiment(name, target)
     if not settings.allow_disruption:
         raise UsageError(DISRUPTION_NOT_ALLOWED)
+    # The cluster blocks such a target, like a drain against a PodDisruptionBudget, until a test removes the obstacle.
     if chosen.target in fault.retried_targets:
         raise UsageError(f"{chosen.name}: the target {chosen.target} does not end by itself; use it in `chaos.fault`")
     return run_one(chosen, settings, fault, audits=audits)

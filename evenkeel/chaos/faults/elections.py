@@ -43,6 +43,7 @@ def components_led_from(context: ExperimentContext, node: str) -> list[str]:
 
 def takeover(observation: Observation, component: str) -> Change | None:
     """Return the first change since the injection that gave a component's Lease another holder, if there was one."""
+    # `old` and `new` are pairs of the Lease's holder and its number of transitions.
     changes = (change for change in observation.changes_to(f"lease/{component}") if change.old and change.new)
     return next((change for change in changes if change.new[0] not in ("", change.old[0])), None)
 
@@ -55,6 +56,7 @@ def takeover_steps(observation: Observation) -> list[RecoveryStep]:
         text = f"another {component} leads"
         if change:
             text = f"{component} on {holder_hostname(change.new[0])} took over"
+        # Naming the poller that observes a step makes the step required. A step without one is optional.
         poller = LEASES if component in observation.victim.leader_of else ""
         steps.append(
             RecoveryStep("acted", change.at if change else None, "takeover", text, subject=component, poller=poller)

@@ -74,33 +74,35 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
     def check_recovery(self, target: str) -> Check:
         """Check that a target that the fault had stopped responded again within the policy's limit `return`.
 
-        The check is unknown if the target was not probed when the limit expired.
+        The limit runs from the start of the rollback. The check is unknown if the target was not being probed when the
+        limit expired.
         """
-        seconds = self.recovery_time(target)
+        recovered_after_s = self.recovery_time(target)
         limit_s = self.limit("return")
         name = f"{target}-return"
         probe_times = [sample.scheduled - self.rollback_started for sample in self._evaluable_samples(target)]
         if not probe_times:
             return checked(name, None, f"{target} was not probed")
-        if seconds is None:
+        if recovered_after_s is None:
             message = f"{target} did not respond again"
             if probe_times[-1] > limit_s:
                 return checked(name, False, message)
             message += f", but it was not probed later than {probe_times[-1]:.1f} s after the rollback began"
             message += f", limit {limit_s:g} s"
             return checked(name, None, message)
-        message = f"{target} responds again {seconds:.2f} s after the rollback began, limit {limit_s:g} s"
-        unprobed = seconds - max((at for at in probe_times if at < seconds), default=0.0)
+        message = f"{target} responds again {recovered_after_s:.2f} s after the rollback began, limit {limit_s:g} s"
+        gap_s = recovered_after_s - max((at for at in probe_times if at < recovered_after_s), default=0.0)
         # If the limit expired during a gap in the probing, the target may have recovered in time.
-        if seconds - unprobed <= limit_s < seconds and unprobed > MAX_IGNORED_GAP_S:
-            return checked(name, None, f"{message}; it was not probed in the {unprobed:.1f} s before that")
-        check = checked(name, seconds <= limit_s, message)
-        return msgspec.structs.replace(check, seconds=round(seconds, 3), budget_s=limit_s)
+        if recovered_after_s - gap_s <= limit_s < recovered_after_s and gap_s > MAX_IGNORED_GAP_S:
+            return checked(name, None, f"{message}; it was not probed in the {gap_s:.1f} s before that")
+        check = checked(name, recovered_after_s <= limit_s, message)
+        return msgspec.structs.replace(check, seconds=round(recovered_after_s, 3), budget_s=limit_s)
 
     def check_rejected(self, target: str, *, propagation_s: float = 0.0) -> Check:
         """Check that every request to `target` was rejected while the fault was in place.
 
         Requests in the first `propagation_s` seconds after the proof are ignored: some servers may not be affected yet.
+        The check is unknown if no request ended for more than `MAX_POLL_GAP_S`, because one might have succeeded then.
         """
         begin = self.proven + propagation_s
         during = self.sent(target, begin, self.rollback_started)

@@ -35,6 +35,7 @@ def busiest_worker(context: ExperimentContext) -> Victim:
         RestError: A request to the API server failed.
     """
     hosts = [pod.spec.node_name for pod in context.app_pods() if pod.ready]
+    # A run that is confined to one namespace does not read nodes, so every host counts as a worker.
     workers = (
         set(hosts) if context.cluster.confined_to else {node.name for node in context.nodes() if not node.control_plane}
     )

@@ -90,4 +90,5 @@ def has_recovered(observers: Sequence[FaultObserver], observation: Observation) 
     """Return whether every `Until` condition holds and every required step was seen, so the rollback may begin."""
     if not all(observer.condition(observation) for observer in observers if isinstance(observer, Until)):
         return False
+    # Only a required step names a poller.
     return all(step.at is not None for step in recovery_steps(observers, observation) if step.poller)

@@ -37,7 +37,7 @@ def resolves(context: ExperimentContext, dial_path: str = "") -> bool:
         context.rest.request("GET", dial_path or _dial_path(context, ""), DIAL_QUERY, timeout_s=DIAL_TIMEOUT_S)
     except RestError as error:
         if "lookup" in str(error) or "timed out" in str(error):
-            return False
+            return False  # the name lookup has failed or hung, which counts as a DNS failure
         raise
     return True
 

@@ -20,6 +20,7 @@ def failed_pods(observation: Observation, selector: str = "") -> list[AppPod]:
     """
     changes = _pod_changes(observation, selector)
     victim = observation.victim
+    # The old value of the first change is the state at the injection. Without a change, no failure is visible yet.
     ready = [pod for pod in changes[0].old or () if pod.ready] if changes else []
     return [pod for pod in ready if (pod.uid in victim.uids if victim.uid else pod.node in victim.nodes)]
 

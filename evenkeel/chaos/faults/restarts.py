@@ -1,4 +1,7 @@
-"""The shared parts of faults that kill a container, which the kubelet then restarts. They need no rollback."""
+"""The shared parts of faults that kill a container, which the kubelet then restarts. They need no rollback.
+
+A recovery step is required if it names a `poller`, and optional otherwise. `objective` names its limit in the policy.
+"""
 
 from __future__ import annotations
 
@@ -70,7 +73,7 @@ def pod_changes(observation: Observation) -> list[Change]:
 
 
 def _pod_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the restart steps for a victim that is a single pod of the application."""
+    """Return the restart steps of a single pod of the application. Only the last, being Ready again, is required."""
     transitions = []
     for change in pod_changes(observation):
         old = {pod.uid: pod for pod in change.old or ()}.get(observation.victim.uid)

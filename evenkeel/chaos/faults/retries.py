@@ -30,7 +30,7 @@ class Retries:
         self._attempting = threading.Lock()
 
     def start(self, attempt: Callable[[ExperimentContext], Evidence], context: ExperimentContext) -> None:
-        """Start the attempts. The guard of `context` must call `check`."""
+        """Start the attempts. `context` must call `check` before each change, so that none is made after `stop`."""
         threading.Thread(target=self._repeat, args=(attempt, context), name="fault-retries", daemon=True).start()
 
     def check(self) -> None:

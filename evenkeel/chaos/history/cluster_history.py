@@ -1,4 +1,8 @@
-"""Records what happens to nodes and to the pods of some Services or workloads, by the monotonic clock."""
+"""Records what happens to nodes and to the pods of some Services or workloads, by the monotonic clock.
+
+An episode is a period in which a node is cordoned or not Ready. A loss begins when a Ready pod stops being Ready, and
+is open until a pod becomes Ready in its place or none is needed. A time of `inf` means "not yet".
+"""
 
 from __future__ import annotations
 
@@ -212,7 +216,7 @@ class ClusterHistory:
             self.remove_pod(uid, seen)
 
     def remove_pod(self, uid: str, seen: Seen) -> None:
-        """Record that a pod is gone."""
+        """Record that a pod is gone. If no pod of its Service is starting, its loss ends without a replacement."""
         before = self._pods.get(uid)
         if before is None:
             return

@@ -162,7 +162,7 @@ class Follower:
                 # The error's own text may quote a response or the output of a credential plugin.
                 collection.failure = f"status {status}" if status else "no usable response"
                 collection.version = ""
-                may_watch = True  # an API server that is starting also responds with 403
+                may_watch = True  # try watching again, as an earlier 403 may have come from a starting API server
                 self._stopped.wait(RETRY_S)
 
     def _list(self, collection: _Collection[T]) -> None:
@@ -175,6 +175,8 @@ class Follower:
                 collection.replace(listed.items, Seen(collection.known_at, time.monotonic()))
                 self._close_gap(collection)
                 collection.version = listed.metadata.resource_version
+                # The list is at least as recent as the request. If the request was slow, the client has probably
+                # retried it, so the list counts as no older than `SLOW_LIST_S`.
                 collection.known_at = max(requested, time.monotonic() - SLOW_LIST_S)
                 collection.fastest_list_s = min(collection.fastest_list_s, time.monotonic() - requested)
 

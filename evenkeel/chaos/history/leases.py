@@ -105,7 +105,7 @@ class ElectionPoller:
         return elections
 
     def _read_history(self, last: Election, current: Election) -> list[Election]:
-        """Return the versions of a Lease between two polls.
+        """Return the versions of a Lease between two polls, from a watch or, if that ends too early, from etcd.
 
         Raises:
             _HistoryExpiredError: They are no longer stored.
@@ -135,6 +135,7 @@ class ElectionPoller:
         query = {"fieldSelector": f"metadata.name={current.name}", "resourceVersionMatch": "Exact"}
         history: list[Election] = []
         version = current.version
+        # Walk backwards. A list at the resourceVersion just before a version returns the Lease's previous version.
         while True:
             just_before = query | {"resourceVersion": str(version - 1)}
             leases = self._rest.items(LEASES_PATH, VersionedLease, just_before, timeout_s=POLL_TIMEOUT_S)

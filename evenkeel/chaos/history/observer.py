@@ -157,7 +157,7 @@ class Observer:
                 self._changes += [
                     Change(at=now, subject=subject, old=previous.get(subject), new=current.get(subject))
                     for subject in {**previous, **current}
-                    if previous and previous.get(subject) != current.get(subject)
+                    if previous and previous.get(subject) != current.get(subject)  # the first poll has no changes
                 ]
                 previous = current
                 history.succeeded.append(now)
@@ -194,6 +194,7 @@ class Observer:
         return pollers
 
     def _leases(self) -> Mapping[str, Any]:
+        """Poll the Leases, and add all their versions to `elections`. Return only the current state of each."""
         elections = self._elections.poll()
         self.elections += elections
         return {

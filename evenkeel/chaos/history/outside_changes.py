@@ -62,7 +62,7 @@ class OutsideChange(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def scaling(self) -> Scaling | None:
-        """Its kind of scaling, or None for any other change."""
+        """UP for any increase of replicas, DOWN if an autoscaler shrank a Deployment to two or more, or else None."""
         old, new = self.replicas or (0, 0)
         if new > old:
             return Scaling.UP
@@ -77,27 +77,32 @@ def between(old: Manifest, new: Manifest, watched: Collection[Field], *, was_wri
     """
     managed = field_managers.entries(new)
     earlier = {_write(entry) for entry in field_managers.entries(old)}
-    written = [entry for entry in managed if _write(entry) not in earlier]  # the writes between the two readings
-    own = {field_managers.EVENKEEL, *([field_managers.PYTHON_CLIENT] if was_writing else [])}
+    new_writes = [entry for entry in managed if _write(entry) not in earlier]  # the writes between the two readings
+    own_managers = {field_managers.EVENKEEL, *([field_managers.PYTHON_CLIENT] if was_writing else [])}
     # A list counts as one field, so each changed path is cut off at its first step into a list.
     differing = [
         tuple(map(str, takewhile(lambda step: isinstance(step, str), path)))
         for field in watched
         for path in changed_paths(value_at(old, field), value_at(new, field), field)
     ]
-    # Self-healing can revert a fault before the next reading. Only the time of its write shows that.
-    reverted = [field for field in watched if was_writing and field != SPEC and field_managers.owners(written, field)]
+    # A GitOps controller may revert Evenkeel's change before the next reading. The field then looks unchanged, and only
+    # a new entry in `managedFields` reveals that write.
+    reverted = [
+        field for field in watched if was_writing and field != SPEC and field_managers.owners(new_writes, field)
+    ]
     changes = []
     for field in dict.fromkeys([*differing, *reverted]):
         values = value_at(old, field), value_at(new, field)
         owners = field_managers.owners(managed, field)
-        managers = field_managers.owners(written, field) & owners
+        managers = field_managers.owners(new_writes, field) & owners
         # The times in `managedFields` have whole seconds, so a second write may not show in them. The field's owners
         # then count as its authors, unless the field is a list or was removed.
         if not managers and not isinstance(values[1], list | None):
             managers = owners
-        is_scaled_to_zero = field == REPLICAS and values[1] == 0 and bool(managed)  # /scale records no manager then
-        has_other_manager = bool(managers - own)
+        # Scaling to zero through /scale records no field manager, so it counts as somebody else's even while Evenkeel
+        # was writing.
+        is_scaled_to_zero = field == REPLICAS and values[1] == 0 and bool(managed)
+        has_other_manager = bool(managers - own_managers)
         has_unknown_author = not managers and field in differing and (is_scaled_to_zero or not was_writing)
         if has_other_manager or has_unknown_author:
             is_scaled = field == REPLICAS and field in differing and None not in values
@@ -105,7 +110,9 @@ def between(old: Manifest, new: Manifest, watched: Collection[Field], *, was_wri
                 OutsideChange(
                     subject=_subject(new),
                     field=field,
-                    managers=tuple(sorted((managers or {entry.get("manager", "") for entry in written}) - own)),
+                    managers=tuple(
+                        sorted((managers or {entry.get("manager", "") for entry in new_writes}) - own_managers)
+                    ),
                     replicas=values if is_scaled else None,
                     is_operated=any(owner.get("controller") for owner in new["metadata"].get("ownerReferences", ())),
                 )
@@ -186,13 +193,14 @@ class ChangeWatcher:
         """Read one object, and record what others have changed in it since the previous reading."""
         began = time.monotonic()
         new = self._rest.find(path, Manifest, timeout_s=POLL_TIMEOUT_S)
-        after, old = self._latest.pop(path, (began, {}))
+        previously_read, old = self._latest.pop(path, (began, {}))
         if new:
             self._latest[path] = began, new
         changes = []
+        # A different or missing UID means that the object was deleted. That counts only if its whole spec is watched.
         if old and SPEC in self._watched[path] and value_at(new, _UID) != value_at(old, _UID):
             changes = [OutsideChange(subject=_subject(old), field=_UID)]
         elif old and new:
-            changes = between(old, new, self._watched[path], was_writing=self._own_writes.until >= after)
+            changes = between(old, new, self._watched[path], was_writing=self._own_writes.until >= previously_read)
         for change in changes:
-            self._record(msgspec.structs.replace(change, path=path, after=after, before=time.monotonic()))
+            self._record(msgspec.structs.replace(change, path=path, after=previously_read, before=time.monotonic()))

@@ -1,6 +1,7 @@
 """Sets aside the calls that tell nothing about an application, because the path to its address was slow or broken.
 
-The path is the relay that carries connections from a local address to a Service in the cluster.
+The path is the relay that carries connections from a local address to a Service in the cluster. A cut is a period in
+which the relay ended connections.
 """
 
 from __future__ import annotations
@@ -25,7 +26,11 @@ class PathGaps(Struct, frozen=True):
     unseen_failures: Sequence[Period] = ()  # connections failed in a way that may look like a success
 
     def hides(self, call: Call) -> bool:
-        """Return whether the path may have decided the outcome or the duration of a call."""
+        """Return whether the path may have decided the outcome or the duration of a call.
+
+        That is so for any call during a delay of more than `RESOLUTION_S`, and for a success while connections failed
+        unnoticed. It is so for a failure during a cut, or if delays took more than half of the call's duration.
+        """
         delays = _during(self.delays, call)
         if any(end - start > RESOLUTION_S for start, end in delays):
             return True
@@ -51,18 +56,18 @@ class PathGaps(Struct, frozen=True):
         unmeasured: list[Period] = []
         failing: dict[str, bool] = {}  # by name, for its last measured call
         awaiting_success: set[str] = set()
-        is_in_series = False
+        previous_was_hidden = False
         for call in calls:
             is_hidden = self.hides(call) or (not call.ok and call.name in awaiting_success)
             if is_hidden:
-                add_period(unmeasured, unmeasured[-1][0] if is_in_series else call.start, call.end)
+                add_period(unmeasured, unmeasured[-1][0] if previous_was_hidden else call.start, call.end)
                 if _during(self.cuts, call) or (call.ok and failing.get(call.name)):
                     awaiting_success.add(call.name)
             else:
                 measured.append(call)
                 failing[call.name] = not call.ok
                 awaiting_success.discard(call.name)
-            is_in_series = is_hidden
+            previous_was_hidden = is_hidden
         return measured, unmeasured
 
 

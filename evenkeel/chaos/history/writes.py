@@ -81,7 +81,10 @@ def out_of_order(writes: Mapping[int, Call], stored: Iterable[int]) -> list[int]
 
 
 def why_inconclusive(writes: Iterable[Call], injected: float, healed: float) -> str:
-    """Return why the writes prove nothing about a fault between these monotonic times, or an empty string."""
+    """Return why the writes prove nothing about a fault between these monotonic times, or an empty string.
+
+    At least one write must have been acknowledged before the fault, and one after it.
+    """
     seen = {(write.end <= injected, write.start >= healed) for write in writes if write.ok}
     if not seen:
         return NONE_ACKNOWLEDGED

@@ -60,6 +60,7 @@ def node_port_url(cluster: Cluster, port_index: int = 0) -> str:
 class LoadContext:
     """The cluster, namespace, traffic and samplers of one load test.
 
+    Samplers and traffic are stored by track, which is the name under which one service's measurements are recorded.
     The namespace is deleted afterwards by the runner, or by the watchdog if the runner has died.
     """
 

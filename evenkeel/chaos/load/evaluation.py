@@ -1,4 +1,4 @@
-"""Compares each figure of a load test with its limit, and describes it."""
+"""Compares each figure of a load test with its limit, and describes it. A figure is one measured value."""
 
 from __future__ import annotations
 

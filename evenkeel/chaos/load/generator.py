@@ -59,7 +59,11 @@ def summarize(seconds: Sequence[TrafficStats]) -> Generator:
 
 
 def bottleneck(seconds: Sequence[TrafficStats]) -> str:
-    """Return why the generator makes a recording inconclusive, or an empty string if it kept up."""
+    """Return why the generator makes a recording inconclusive, or an empty string if it kept up.
+
+    It did not if Locust was too often out of CPU or late, if the relay to the Service disturbed too many seconds, or if
+    more than `MAX_UNSENT_S` seconds' worth of the peak load was never sent.
+    """
     usage = summarize(seconds)
     if not usage.seconds:
         return "locust recorded nothing"

@@ -40,9 +40,11 @@ def judge(history: LoadHistory, policy: Profile) -> Load:
         scenario.evaluate(recording, evaluation)
         series[0].latency_target_s = evaluation.latency_target_s
         figures = [*evaluation.figures, *_user_figures(history, policy, control)]
+        # If other processes took the machine's CPU, a missed time limit may be unknown instead of failed.
         if contention := starvation.contention(history.cpu_usage):
             figures = [_unless_starved(figure, contention) for figure in figures]
         record = record_of(figures, recording.inconclusive_reason or _overload(recording, figures))
+    # Another policy can't pass if the run has waived a figure, or did not send the requests that this policy asks for.
     is_other_policy = policy is not history.policy
     if is_other_policy and any(figure.verdict is Verdict.WAIVED for figure in figures):
         waived = "the run's own policy accepted failed requests; run the load test again with this one"
@@ -77,7 +79,8 @@ def _overload(recording: LoadRecording, figures: Sequence[LoadMetric]) -> str:
 def record_of(figures: Sequence[LoadMetric], inconclusive_reason: str = "") -> ExperimentRecord:
     """Return the record of a completed scenario, with a check for each figure that has a limit.
 
-    A failure in an inconclusive recording may be the generator's own, so it is not held against the service.
+    With an `inconclusive_reason`, a failure may be the load generator's own, so it becomes unknown. If no figure has a
+    limit, `needs_limit` keeps the record from passing.
     """
     checks = tuple(
         Check(

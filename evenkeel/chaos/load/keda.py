@@ -114,6 +114,7 @@ def remove(cluster: Cluster | None, paths: list[str]) -> None:
     assert cluster is not None
     rest = Rest.for_cluster(cluster)
     with ExitStack() as deletions:
+        # The stack runs these deletions in reverse order when the `with` statement ends, even after an error.
         for path in paths:
             deletions.callback(rest.delete, path)
         scaled_objects = rest.find(f"{_API}/scaledobjects", ObjectList[Object])

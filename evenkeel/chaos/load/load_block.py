@@ -1,4 +1,7 @@
-"""The blocks of a load test: an outer block around the whole scenario, and an inner block for each fault."""
+"""The blocks of a load test: an outer block around the whole scenario, and an inner block for each fault.
+
+A `Block` runs the safety checks and the watchdog around a `with` statement, and rolls back its changes at the end.
+"""
 
 from __future__ import annotations
 
@@ -58,6 +61,7 @@ def around_fault(run: ExperimentRun) -> Iterator[None]:
     with block.opened():
         block.prepare()
         block.start()
+        # After a problem, the body of the `with` statement is skipped, and `_require_pass` raises the error.
         if not run.problems:
             yield
     _require_pass(block)

@@ -25,6 +25,10 @@ _ONE_USER = LoadTraffic(shape=STEERED, host="", peak=1.0, base=1.0, per_user=1.0
 def candidates(context: LoadContext, deployment: Deployment) -> Iterator[LoadTraffic]:
     """Yield the traffic to try. The probes come first, because a locustfile may not reach this Deployment.
 
+    The first is made of the policy's HTTP probes of the first Service that selects the Deployment's pods. Only the
+    probes for the same port as the first probe are used. The second is the user's locustfile, if it has a `host`. Each
+    starts with one Locust user, and this function opens the connection into the cluster that it needs.
+
     Raises:
         LoadTestError: A probe's port does not exist, or its secret can't be read.
     """
@@ -39,7 +43,8 @@ def candidates(context: LoadContext, deployment: Deployment) -> Iterator[LoadTra
                 raise LoadTestError(f"a probe of {'/'.join(service.key)} in the policy: {error}") from error
             break
     users = locustfile.configured(context.settings, context.profile)
-    if users is not None and users.host:  # the hosts in the file itself may be real systems
+    # Require a configured host, because the hosts that the locustfile itself names may be real systems.
+    if users is not None and users.host:
         relay.connect_policy(context.settings)
         yield replace(_ONE_USER, user="locustfile", host=users.host, locustfile=users)
 

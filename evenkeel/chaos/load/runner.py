@@ -1,4 +1,8 @@
-"""Runs a load scenario within a block and in its own namespace, and evaluates it."""
+"""Runs a load scenario within a block and in its own namespace, and evaluates it.
+
+A block is the `with` statement that gives an experiment its safety checks and its rollback. The history has all
+measurements of the test, from which the verdict is computed.
+"""
 
 from __future__ import annotations
 
@@ -126,7 +130,8 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     )
     history.cpu_usage.append(cluster.cpu_usage())
     try:
-        if not (variant == OWN_SERVICE_VARIANT or cluster.confined_to):  # the block refuses a confined run
+        # A run that is confined to one namespace skips this check, because `around_scenario` refuses it anyway.
+        if not (variant == OWN_SERVICE_VARIANT or cluster.confined_to):
             # This raises unless Evenkeel created the cluster, so that no shared database gets a flood of writes.
             node_port_url(cluster)
         with around_scenario(block):
@@ -146,12 +151,16 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     result = judge(history, history.policy)
     contention = starvation.contention(history.cpu_usage)
     was_starved = contention is not None and contention.starved
-    # A test without figures did not run to its end. It must not be repeated, because its changes may still be in place.
+    # A test without figures (`metrics`) did not run to its end. It must not be repeated, because its changes may still
+    # be in place.
     return result, was_starved and result.verdict == UNKNOWN and bool(result.metrics)
 
 
 def _record(run: ExperimentRun, scenario: LoadScenario, context: LoadContext, history: LoadHistory) -> None:
-    """Run the scenario beside the user's own traffic, and add all measurements to `history`, also after an error."""
+    """Run the scenario beside the user's own traffic, and add all measurements to `history`, also after an error.
+
+    The user's own traffic is their locustfile. The policy's PromQL objectives are read together with it.
+    """
     measurement = Measurement()
 
     def start_objectives() -> None:
@@ -159,7 +168,8 @@ def _record(run: ExperimentRun, scenario: LoadScenario, context: LoadContext, hi
         history.began = time.monotonic()
 
     try:
-        # Start no other traffic, because the service might then never be idle.
+        # This variant waits until the service is idle, so no other traffic may run. Only the objectives are read, from
+        # the moment at which the scenario's first requests succeed.
         if context.variant == PROBES_VARIANT:
             context.on_baseline = start_objectives
         else:

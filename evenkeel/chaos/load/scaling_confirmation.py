@@ -35,6 +35,7 @@ def wait_for_removed_pods(context: LoadContext, subject: SampledDeployment) -> N
     lag_s = SCRAPE_LAG_S + FAILURE_THRESHOLD * context.scaling.readiness_period_s
 
     def are_forgotten() -> bool:
+        # No sample of the last `lag_s` seconds may have more pods than the Deployment wants now.
         recent = [sample for sample in samples if sample.at >= time.monotonic() - lag_s and not sample.read_error]
         return all(len(sample.pods) <= (recent[-1].desired_replicas or 0) for sample in recent)
 
@@ -50,6 +51,7 @@ def record(context: LoadContext, subject: SampledDeployment, peak_start: float) 
         prometheus = prometheus_for(context.settings, context.profile, context.cluster)
         if prometheus is None:
             return
+        # `now` and `peak_at` are Unix times on Prometheus' clock. The result is converted back to the monotonic clock.
         now = prometheus.clock().ahead_s + time.time()
         peak_at = now - (time.monotonic() - peak_start)
         pods = ready_pods(prometheus, subject.namespace, subject.deployment, peak_at - LOOKBACK_S, now)
@@ -65,7 +67,9 @@ def record(context: LoadContext, subject: SampledDeployment, peak_start: float) 
 def evaluate(recording: LoadRecording, evaluation: Evaluation, direction: Literal["up", "down"]) -> None:
     """Add the figure of the Ready pods that Prometheus saw added or removed.
 
-    Without data the figure is informational, unless the user named a Prometheus that could not be queried.
+    A figure is a measured value with its limit. This one requires a change of at least one pod: from the start of the
+    peak to the highest count for "up", and from the highest count to the last for "down". Without data the figure only
+    informs, but it is `unknown` if the user named a Prometheus that could not be queried.
     """
     name = f"prometheus-{direction}"
     pods = recording.ready_in_prometheus

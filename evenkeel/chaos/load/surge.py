@@ -1,6 +1,9 @@
 """Drives the autoscaler of the user's own service.
 
 Locust's users are increased until the autoscaler scales up, and are reduced again once the new pods serve requests.
+
+The `subject` is the Deployment under load. Its `usage` is the CPU usage of a pod as a multiple of the autoscaler's
+target, so 1.0 is exactly on target. `context.values` has the measurements that the evaluation reads later.
 """
 
 from __future__ import annotations
@@ -90,6 +93,8 @@ class Surge:
         locust.set_users(self._remaining_users(locust))
         progress.report(f"watching {self._subject} scale down")
         context.values[scale_down_window.SKIPPED] = self._wait_for_minimum()
+        # Usage times Ready pods is the number of pods that the remaining load needs. If that exceeds the minimum, the
+        # autoscaler is right not to scale down, and the test can't judge it.
         if self._has_scaled() and (self._usage() or 0.0) * self._latest().ready > self._minimum:
             raise LoadTestError(
                 f"{self._subject} stays above its minimum with only {locust.level}; "
@@ -138,7 +143,8 @@ class Surge:
     def _wait_until_idle(self) -> None:
         """Wait until the CPU usage is low, the Deployment is at its minimum, and the removed pods are gone."""
         progress.report(f"waiting until {self._subject} is idle")
-        # Without metrics, the test shows that the autoscaler does not react.
+        # A timeout is ignored. If the metrics are missing, the test goes on and shows that the autoscaler does not
+        # react.
         _wait(lambda: (usage := self._usage()) is not None and usage < TOLERATED_USAGE, 2 * self._decision_s)
         if self._has_scaled():  # because its pods were starting, or because another autoscaler was tested
             self._wait_for_minimum()
@@ -171,6 +177,7 @@ class Surge:
             raised_at = time.monotonic()
             usage = self._wait_for_decision()
             generator_cores = fmean(second.cpu for second in locust.seconds()[-WARMUP_S:])
+            # Without metrics, there is no way to choose a next step, so this load counts as the peak.
             if self._has_scaled() or usage is None or usage >= CLEAR_USAGE:
                 return raised_at
             users = next_users(users, usage, generator_cores)
@@ -184,12 +191,16 @@ class Surge:
         """
         if locust.traffic.locustfile is not None:
             return locust.traffic.locustfile.users
+        # The targets are in millicores for each pod. Each user sends one request a second, so the rate is also the
+        # number of users.
         wanted_cores = WANTED_USAGE * self._minimum * min(self._targets.values()) / 1000
         rate = wanted_cores / (_recent(locust).quantile(0.5) or math.inf)
         return max(2, min(round(rate), MAX_LOCUST_USERS // 4))
 
     def _remaining_users(self, locust: RunningTraffic) -> int:
         """Return the number of users after the peak, which is low enough for the minimum number of replicas."""
+        # This is the usage that the peak load would cause on the minimum number of pods. The users are reduced in
+        # proportion, so that about `REMAINING_USAGE` of it is left.
         usage_at_minimum = (self._usage() or 0.0) * self._latest().ready / self._minimum
         return max(1, math.floor(locust.users * REMAINING_USAGE / max(usage_at_minimum, WANTED_USAGE)))
 
@@ -212,12 +223,15 @@ class Surge:
         """Keep the peak load until the new pods serve with a normal latency, or until the time for that has run out.
 
         Return the monotonic time at which the peak ends.
+
+        The pods serve if the Deployment has been above its minimum, with all pods Ready, for `SERVING_S`. Meanwhile,
+        this records how much the machine's processes wait for a CPU.
         """
         deadline = peak_start + total_s(self._context.scaling.until_ready(STEPS)) + SERVING_S
-        reading = self._context.cluster.cpu_usage()
+        cpu_counters = self._context.cluster.cpu_usage()
         for _ in attempts(deadline - time.monotonic(), POLL_S):
-            if reading is not None and time.monotonic() > reading.sampled_at + CPU_WINDOW_S:
-                reading = self._record_cpu_wait(reading)
+            if cpu_counters is not None and time.monotonic() > cpu_counters.sampled_at + CPU_WINDOW_S:
+                cpu_counters = self._record_cpu_wait(cpu_counters)
             end = time.monotonic() - 1  # Locust has not yet reported the last second
             recent = [sample for sample in self._samples if sample.at >= end - SERVING_S and not sample.read_error]
             if recent and all(sample.ready == sample.desired_replicas != self._minimum for sample in recent):
@@ -259,6 +273,8 @@ class Surge:
             pods = [pod for pod in self._context.rest.items(path, _TimedPodMetrics) if pod.name in ready]
         if not pods or any(pod.measured_since < since for pod in pods):
             return None
+        # The autoscaler may have a target for each container, and follows the highest ratio. A target is 0 if the CPU
+        # request is missing.
         targets = ((container, target) for container, target in self._targets.items() if target)
         return max((fmean(pod.cpu_of(name) for pod in pods) / target for name, target in targets), default=None)
 

@@ -160,7 +160,11 @@ class RunningTraffic:
         self.stop()
 
     def stop(self, grace_s: float = TERMINATION_GRACE_S) -> None:
-        """Stop the users, and wait up to `grace_s` seconds for their requests. A second call does nothing."""
+        """Stop the users, and wait up to `grace_s` seconds for their requests. A second call does nothing.
+
+        If Locust had already ended by itself with an error, or a task of the user's locustfile raised an exception,
+        that is recorded in `failure`.
+        """
         if not self._locust.exit_reason:
             self._stopped_at = time.monotonic()
             terminate_group(self.pid, grace_s)
@@ -171,7 +175,11 @@ class RunningTraffic:
             self.failure = self.failure or f"a task raised {exceptions[0].description}"
 
     def seconds(self) -> list[TrafficStats]:
-        """Return the statistics of each second recorded so far."""
+        """Return the statistics of each second recorded so far.
+
+        For the user's own locustfile, a request that exceeded its timeout counts as failed, and the requests that the
+        policy lists under `observe_only` are left out.
+        """
         recording = self._locust.recording()
         if (own := self.traffic.locustfile) is not None:
             recording.requests = [

@@ -1,4 +1,8 @@
-"""Finds advice: design choices that a fault has revealed, but that harm no request beyond the fault itself."""
+"""Finds advice: design choices that a fault has revealed, but that harm no request beyond the fault itself.
+
+A `trial` is the record of one fault, and a `scene` is its part about one service. A sighting is a weakness or advice as
+one fault has shown it. A silence is the fault that drops a service's calls to one dependency.
+"""
 
 from __future__ import annotations
 
@@ -35,6 +39,8 @@ def _long_timeout(scene: Scene) -> Iterator[Sighting]:
     # If the caller gets no real requests, a hang shows only in the services that call the caller.
     is_visible = any(requests.is_real for requests in trial.of([caller]))
     witnesses = [caller] if is_visible else sorted(scene.application.callers_of(caller))
+    # Ignore requests from shortly before a pod of the caller turned unready, restarted or was deleted. That may explain
+    # their hang instead.
     until = scene.first_trouble(caller) - PROPAGATION_S
     if requests := next(filter(None, (needs.hanging(trial, witness, until) for witness in witnesses)), None):
         evidence = f"{requests.label} got no response within {HANG_S:g} s"
@@ -48,7 +54,11 @@ def _undeclared_dependency(scene: Scene) -> Iterator[Sighting]:
 
 
 def _coupled_start(scene: Scene) -> Iterator[Sighting]:
-    """Yield advice if a new pod could not start without a dependency, although running pods serve without it."""
+    """Yield advice if a new pod could not start without a dependency, although running pods serve without it.
+
+    `call.serves` names a request that running pods have served without the dependency. `trial.lifted` is when the
+    dependency came back, and `pod.ready` lists the times at which a pod became Ready.
+    """
     trial, call = scene.trial, scene.application.call(scene.subject)
     new_pods = started_without(trial, scene.application, call)
     if not (call.serves and new_pods):
@@ -67,6 +77,10 @@ def _coupled_start(scene: Scene) -> Iterator[Sighting]:
 
 
 def started_without(trial: Trial, application: Application, call: ServiceCall) -> list[PodLife]:
-    """Return the caller's new pods that were created early enough to show how they start without the dependency."""
+    """Return the caller's new pods that were created early enough to show how they start without the dependency.
+
+    A pod must have been created before the rollback (`trial.lifted`). If running pods serve without the dependency
+    (`call.serves`), it must also have had `SLOW_START` times its usual start time until then.
+    """
     needed_s = SLOW_START * application.services[call.caller].start_s if call.serves else 0.0
     return [pod for pod in trial.new_pods(call.caller) if pod.created + needed_s < trial.lifted]

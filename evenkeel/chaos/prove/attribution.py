@@ -1,4 +1,8 @@
-"""Marks the failures in a fault's result that a weakness accounts for, so that the report shows each only once."""
+"""Marks the failures in a fault's result that a weakness accounts for, so that the report shows each only once.
+
+A `trial` is the record of one fault, and a sighting is a weakness as that fault has shown it. In this module, a
+`Target` is the report's entry for one client.
+"""
 
 from __future__ import annotations
 
@@ -24,12 +28,14 @@ def with_explanations(shown: Conclusion, trial: Trial, sightings: Collection[Sig
     """
     if not shown.record.proven and len(trial.unused) == len(trial.fault.targets):
         return shown.with_facts(not_applicable=coverage.NO_LOOKUP if trial.fault.kind is Stage.DNS else coverage.UNUSED)
-    lasts = any(sighting.weakness.kind in _UNHEALTHY or sighting.lasts for sighting in sightings)
+    damage_outlasts_fault = any(sighting.weakness.kind in _UNHEALTHY or sighting.lasts for sighting in sightings)
     targets = [_with_service(target, trial, sightings) for target in shown.measured.targets]
     targets = [replace(target, shows_weakness=_shows_weakness(target, sightings)) for target in targets]
     shown = replace(shown, measured=replace(shown.measured, targets=targets))
     was_rolled_back = shown.measured.healed is not None
-    return shown.with_facts(has_explained_outages=bool(sightings), has_explained_health=lasts and was_rolled_back)
+    return shown.with_facts(
+        has_explained_outages=bool(sightings), has_explained_health=damage_outlasts_fault and was_rolled_back
+    )
 
 
 def _witnesses(sightings: Collection[Sighting]) -> set[tuple[str, str]]:

@@ -1,4 +1,9 @@
-"""Names the cause of a violation if the evidence rules out the others. No cause adds or removes a violation."""
+"""Names the cause of a violation if the evidence rules out the others. No cause adds or removes a violation.
+
+A violation is a `Sighting`: a broken invariant as one fault has shown it. The `scene` is the record of that fault for
+one service. A `Requests` object is one client with its calls. A silence is the fault that drops a service's calls to
+one dependency, and then refuses them for its last seconds.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +37,11 @@ class Cause(NamedTuple):
 
 
 def explain(scene: Scene, violation: Sighting) -> Sighting:
-    """Return the violation with the kind and evidence of its cause, or unchanged if no cause is found."""
+    """Return the violation with the kind and evidence of its cause, or unchanged if no cause is found.
+
+    If the cause has a client of its own, the sighting is built again for that client. For a missing timeout, its
+    `error` is then the timeout, which the generated test looks for.
+    """
     weakness = violation.weakness
     find_cause = _BY_SYMPTOM.get((weakness.invariant, weakness.kind))
     cause = find_cause(scene, violation) if find_cause else None

@@ -71,7 +71,11 @@ class CellOutcome:
 
 
 def compare(rows: Collection[Row], planned: Collection[Subject], result: Result) -> list[CellOutcome]:
-    """Return the outcomes of the `planned` cells, and of any other that exceeded its limit or refutes its estimate."""
+    """Return the outcomes of the `planned` cells, and of any other that exceeded its limit or refutes its estimate.
+
+    The planned cells are those that the fault was meant to test. If a dependency causes a cell's outage, `cell.chain`
+    ends with that dependency. It is tested itself if it has one of the `rows`.
+    """
     names = {row.name for row in rows}
     outcomes = [
         CellOutcome(

@@ -1,4 +1,8 @@
-"""Decides when a sighting counts as a weakness: usually once its fault has been repeated, and has shown it again."""
+"""Decides when a sighting counts as a weakness: usually once its fault has been repeated, and has shown it again.
+
+A sighting is a weakness as one fault has shown it. A subject is one test of the plan. A shared fault hits several
+targets at once, and a sighting's `rivals` are those other targets that may have caused it.
+"""
 
 from __future__ import annotations
 
@@ -50,7 +54,11 @@ class Weaknesses:
         return self.losses.merged(self.confirmed)
 
     def unconfirmed(self, untested: Iterable[Untested] = ()) -> list[Weakness]:
-        """Return the weaknesses that were seen but not confirmed. `untested` says why a fault was not repeated."""
+        """Return the weaknesses that were seen but not confirmed, each with the reason as its `doubt`.
+
+        `untested` says why a fault was not repeated. A weakness is left out if a confirmed one is the same or explains
+        it.
+        """
         reasons = {omitted.subject: omitted.reason for omitted in untested}
         waiting = [
             replace(sighting.weakness, doubt=f"it was not repeated: {reasons.get(subject, 'the run ended')}")
@@ -151,8 +159,9 @@ class Weaknesses:
         """Record a sighting as a confirmed weakness."""
         self.confirmed.append(self.complete(application, sighting))
         if sighting.requests is not None and sighting.requests.is_users and not sighting.requests.entries:
-            # This client may need any service, so its failures would put all targets of a shared fault under suspicion.
-            # Later faults on the weak service, and on the target that showed the weakness, are therefore not shared.
+            # The client is the user's own code, and it is unknown which services it calls. Its failures would put all
+            # targets of a shared fault under suspicion. So later faults on the weak service, and on the target that
+            # showed the weakness, are not shared. A target is a service or `caller=dependency`.
             hit = sighting.weakness.service, own_target(sighting.subject)
             self.alone |= {
                 subject for subject in application.subjects() if own_target(subject).partition("=")[0] in hit
@@ -177,6 +186,7 @@ class Weaknesses:
         that is true of all targets of the fault, none of them explains the sighting.
         """
         cleared = self._cleared[earlier.weakness.experiments[0]]
+        # `cleared` has the targets of the original fault that have shown nothing when they were hit alone.
         if is_clear:
             cleared.add(own_target(earlier.subject))
         return bool(earlier.rivals) and not (is_clear and earlier.rivals <= cleared)

@@ -2,6 +2,9 @@
 
 If many of these probes slow down, the cluster was overloaded, and the fault proves nothing. If the probes of one
 service fail, that service may have a hidden dependency on the fault's target.
+
+A `trial` is the record of one fault, and a sighting is a weakness as that fault has shown it. A `Requests` object is
+one client with its calls. The user's journeys and Locust requests (`is_users`) are never in the control group.
 """
 
 from __future__ import annotations
@@ -30,6 +33,7 @@ def members(trial: Trial, application: Application) -> list[Requests]:
     if trial.fault.hits_nodes:
         return []
     affected = application.affected(trial.fault)
+    # Also leave out a service that somebody else has redeployed meanwhile, and its callers.
     for name in application.services.keys() - affected:
         if _was_redeployed(trial, name):
             affected |= application.callers_of(name)
@@ -46,7 +50,11 @@ def _was_redeployed(trial: Trial, service: str) -> bool:
 
 
 def overload(trial: Trial, application: Application) -> str:
-    """Return the evidence that the cluster was overloaded during the fault, or an empty string."""
+    """Return the evidence that the cluster was overloaded during the fault, or an empty string.
+
+    The evidence is that processes waited too long for a CPU, or that the probes of most services in the control group,
+    or of more than two, have slowed down.
+    """
     if trial.cpu_wait > MAX_CPU_WAIT:
         return f"processes waited for a CPU {trial.cpu_wait:.0%} of the time"
     group = members(trial, application)
@@ -79,6 +87,7 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
         evidence = summary(trial, requests)
         invariant = Invariant.ISOLATION if requests.is_failing else None
         for target in fault.targets:
+            # `origin` is the service that this target disturbs directly, and is reported as the hidden dependency.
             [origin] = [target] if target in application.prerequisites else application.origins(fault, target)
             workload = application.services[service].row.workloads[0]
             yield Sighting(
@@ -88,7 +97,7 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
                 subject=fault.subject_for(target, origin),
                 requests=requests,
                 is_advice=invariant is None,
-                is_faint=True,
+                is_faint=True,  # the failures may be noise, so the fault is repeated after a longer baseline
                 rivals=application.suspects(fault, "") - {target},
             )
 
@@ -101,7 +110,10 @@ def failed_members(trial: Trial, application: Application) -> list[Requests]:
 def is_incurable(trial: Trial, application: Application, sighting: Sighting) -> bool:
     """Return whether the sighting is damage that no restart has cured, while the control group kept working.
 
-    Such a sighting is confirmed at once, because its fault can't be repeated on a service that is still broken.
+    The damage must be requests that kept failing or lost work, in a service or journey that worked before the fault and
+    still failed after all repairs. The control group must exist, and must not have failed during the fault or the
+    repairs. Such a sighting is confirmed at once, because its fault can't be repeated on a service that is still
+    broken.
     """
     requests = sighting.requests
     broken = (requests.service or requests.name) if requests else sighting.weakness.service

@@ -1,4 +1,9 @@
-"""Decides whether a fault that showed no weakness has tested its subject at all."""
+"""Decides whether a fault that showed no weakness has tested its subject at all.
+
+A subject is one test of the plan, and a `trial` is the record of its fault. A shared fault hits several targets at
+once. A `Requests` object is one client with its calls: a probe, or the user's own code (`is_users`), such as a journey.
+A real request (`is_real`) shows that a service does its job, which a health check does not.
+"""
 
 from __future__ import annotations
 
@@ -119,7 +124,11 @@ def _stops_pods(subject: Subject) -> bool:
 
 
 def _ended_by_rollback(trial: Trial) -> list[str]:
-    """Describe the journeys whose outage lasted as long as the fault, unless a probe shows that outage too."""
+    """Describe the journeys whose outage lasted as long as the fault, unless a probe shows that outage too.
+
+    The rollback (`trial.lifted`) may have ended such an outage, so its real length is unknown. Only a probe has a
+    `service`.
+    """
     failing = [requests for requests in trial.requests if outages.is_failing(trial.calls(requests), trial.lifted, 0)]
     if any(requests.service for requests in failing):
         return []
@@ -135,13 +144,13 @@ def _relay_gaps(trial: Trial, relevant: Sequence[Requests], limit_s: float | Non
     """
     cuts_power = trial.fault.cuts_power
     longest_s = MAX_UNMEASURED_IN_POWER_CUT_S if cuts_power else MAX_UNMEASURED_S
-    is_bridged = any(requests.is_real and not requests.is_users for requests in relevant)
+    is_covered_by_probes = any(requests.is_real and not requests.is_users for requests in relevant)
     for requests in relevant:
         if periods := trial.unmeasured(requests):
             is_short = sum(end - start for start, end in periods) <= longest_s
             has_resumed = bool(requests.started_between(periods[-1][1], inf))
             is_harmless = cuts_power and _worst_case_s(trial, requests) <= (limit_s or 0.0)
-            if not ((is_bridged or is_harmless) and is_short and has_resumed):
+            if not ((is_covered_by_probes or is_harmless) and is_short and has_resumed):
                 yield f"{requests.name}: {path_gaps.describe(periods)}"
 
 
@@ -165,7 +174,11 @@ def was_masked(application: Application, trial: Trial, subject: Subject) -> bool
 
 
 def _with_gaps(application: Application, trial: Trial, subject: Subject) -> list[Requests]:
-    """Return the subject's clients that have missed a part of the fault."""
+    """Return the subject's clients that have missed a part of the fault.
+
+    A client has missed a part if it sent nothing for more than `MAX_GAP_S`, or if its record is incomplete. The probes
+    of a service that had to be restarted, and those of its callers, are ignored.
+    """
     broken = {caller for service in trial.restarted for caller in application.callers_of(service)}
     return [
         requests
@@ -192,8 +205,11 @@ def _is_idle(application: Application, trial: Trial, subject: Subject) -> bool:
     That can happen to a service that gets no real requests from the clients, and is a worker or has callers.
     """
     is_unused = trial.fault.target_of(subject) in trial.unused
-    is_fed = not application.services[subject.service].app.service or len(application.callers_of(subject.service)) > 1
-    return is_unused and is_fed and not any(requests.is_real for requests in trial.of([subject.service]))
+    # A worker has no Service. `callers_of` includes the service itself, so more than one means that it has a caller.
+    gets_work_from_others = (
+        not application.services[subject.service].app.service or len(application.callers_of(subject.service)) > 1
+    )
+    return is_unused and gets_work_from_others and not any(requests.is_real for requests in trial.of([subject.service]))
 
 
 def caveats(application: Application, trial: Trial, subject: Subject) -> Iterator[Caveat]:

@@ -103,6 +103,11 @@ def _why_no_shell(settings: Settings, profile: Profile, cluster: Cluster) -> str
 
 
 def _sample_nodes(cluster: Cluster) -> ConnectionSamples:
+    """Sample the connections on all Ready nodes for `PERIOD_S` seconds.
+
+    A shell on the nodes may need objects in the cluster. So this takes the run's Lease and uses the watchdog, as a
+    fault does, and cleans up afterwards.
+    """
     rest = Rest.for_cluster(cluster)
     session = safety_session.for_cluster(cluster)
     session.guard.begin()

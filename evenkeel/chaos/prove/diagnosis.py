@@ -1,4 +1,8 @@
-"""Finds the sightings in a trial. `invariants` finds the violations, and `causes` then names their reasons."""
+"""Finds the sightings in a trial. `invariants` finds the violations, and `causes` then names their reasons.
+
+A trial is the record of one fault, and a scene is its part about one disturbed service. A sighting is a weakness or
+advice as one fault has shown it.
+"""
 
 from __future__ import annotations
 
@@ -19,4 +23,5 @@ def diagnose(trial: Trial, application: Application) -> list[Sighting]:
         violations = [causes.explain(scene, violation) for check in checks for violation in check(scene)]
         for sighting in (*violations, *advice.of_scene(scene, violations)):
             found.setdefault((sighting.subject, sighting.weakness.key), sighting)
+    # Bystanders are services that failed although they are not known to need the fault's target.
     return [*found.values(), *control_group.bystanders(trial, application)]

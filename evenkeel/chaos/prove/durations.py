@@ -1,4 +1,7 @@
-"""Estimates how long a fault takes, from the failure matrix and the timing of the pods."""
+"""Estimates how long a fault takes, from the failure matrix and the timing of the pods.
+
+A fault's targets are what it hits, and its subjects are the tests of the plan that it covers.
+"""
 
 from __future__ import annotations
 
@@ -52,6 +55,7 @@ _UNITS_S = {"h": 3600, "m": 60, "s": 1}
 def with_duration(application: Application, fault: PlannedFault, slowdown: float = 1.0) -> PlannedFault:
     """Return `fault` with its estimated outage, recovery time and total duration, in seconds.
 
+    The total has the fault, its rollback, fixed overheads, and the restart of callers that are known to stay broken.
     `slowdown` is the factor by which earlier faults of this kind took longer than their estimates.
     """
     recovery_s, rollback_s = _recovery_and_rollback_s(application, fault)
@@ -61,6 +65,8 @@ def with_duration(application: Application, fault: PlannedFault, slowdown: float
     outage_s = max(
         (inf if estimate_s is None else estimate_s for estimate_s in _outages_s(application, fault)), default=0.0
     )
+    # If the outage ends before the pods of a failed node would be evicted, the run evicts them early and saves most of
+    # that wait.
     if application.may_evict_early(fault) and outage_s < DEFAULT_TOLERATION_S < recovery_s:
         seconds -= (DEFAULT_TOLERATION_S - STEADY_BEFORE_EVICTION_S) * slowdown
     return replace(fault, outage_s=outage_s, recovery_s=recovery_s, seconds=seconds)
@@ -103,7 +109,11 @@ def withdrawal_s(application: Application, services: Collection[str]) -> float:
 
 
 def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
-    """Return the services that are known not to recover from the fault."""
+    """Return the services that are known not to recover from the fault.
+
+    `call.breaks_caller` means that an earlier fault has left the caller broken after it lost that dependency. This
+    matters only for the kinds of fault that take the dependency away from a running caller.
+    """
     if fault.kind in (Stage.SILENT, Stage.RESTARTED):
         return {subject.service for subject in fault.subjects if application.call(subject).breaks_caller}
     if fault.kind in (Stage.SLOW, Stage.LOST_RESPONSES, Stage.AWAY_AT_START, Stage.DNS, Stage.PROCESS):
@@ -125,7 +135,11 @@ def _away_s(application: Application, subject: Subject) -> float:
 
 
 def _outages_s(application: Application, fault: PlannedFault) -> list[float | None]:
-    """Return the estimated outages of the cells that the fault tests; None for one that does not end by itself."""
+    """Return the estimated outages of the cells that the fault tests; None for one that does not end by itself.
+
+    A cell with a `chain` has an outage that a dependency causes. It counts only if the fault hits nodes, because a
+    fault on the service's own pods does not hit that dependency.
+    """
     cells = filter(None, map(application.cell, fault.subjects))
     own = (cell for cell in cells if fault.hits_nodes or not cell.chain)
     return [cell.seconds for cell in own if cell.effect in (Effect.PART, Effect.OUT, Effect.STUCK)]

@@ -1,4 +1,8 @@
-"""Plans the block of `evenkeel prove --during`: its services, and the requests that are sent to them."""
+"""Plans the block of `evenkeel prove --during`: its services, and the requests that are sent to them.
+
+The block is the period in which Evenkeel only observes, while somebody else disrupts the cluster. In this module, a
+subject is one probe together with the service that it measures.
+"""
 
 from __future__ import annotations
 
@@ -186,6 +190,7 @@ def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> Obser
 
 def _selectors(estimates: Estimates, subjects: list[ObservedRequest]) -> Mapping[str, LabelSelector]:
     """Return the pod selector of each probed Service and of each Service that it needs, by NAMESPACE/NAME."""
+    # A name without a slash, such as that of the DNS row, is not a Service.
     names = {name for subject in subjects for name in (subject.row.name, *subject.needs) if "/" in name}
     services = {name: estimates.snapshot.get_object(Service, *name.split("/", 1)) for name in names}
     labels = {name: fixed_selector(service) for name, service in services.items() if service is not None}

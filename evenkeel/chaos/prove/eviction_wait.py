@@ -46,7 +46,10 @@ class EvictionWait:
         with suppress(RestError):  # an API server may have failed with the zone; the next poll tries again
             if self._tainted == inf and self._are_nodes_tainted():
                 self._tainted = now
+            # Steady time counts only once the nodes are tainted, and starts again after any failure. `inf` means "not
+            # yet".
             self._steady_since = min(self._steady_since, now) if self._tainted < inf and self.is_steady() else inf
+            # If `skipped_s` is set, an earlier poll has begun the eviction and did not finish it.
             if self._steady_since + STEADY_BEFORE_EVICTION_S <= now or self.run.times.skipped_s:
                 self._evict(now)
 
@@ -65,7 +68,8 @@ class EvictionWait:
         remaining_s = self._tainted + DEFAULT_TOLERATION_S - now
         if not pods or remaining_s <= 0:
             return
-        if not times.skipped_s:  # before the requests, because one that fails may have had its effect
+        # Record the skipped time before deleting, because a request that fails may still have deleted its pod.
+        if not times.skipped_s:
             times.evicted_early, times.skipped_s = now, remaining_s
             progress.report(f"all requests succeed, so the pods are evicted {remaining_s:.0f} s early")
         for pod in pods:

@@ -1,4 +1,7 @@
-"""Collects what helps a person to understand a weakness. None of it changes a verdict."""
+"""Collects what helps a person to understand a weakness. None of it changes a verdict.
+
+A `trial` is the record of one fault, and a sighting is a weakness as that fault has shown it.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,9 @@
-"""Runs one planned fault: its baseline, the steps of its scenario, and a watch for late damage."""
+"""Runs one planned fault: its baseline, the steps of its scenario, and a watch for late damage.
+
+A subject is one test of the plan, and a `trial` is the record of one fault. A `Block` is one injection with its
+rollback, and some faults nest several. A journey is a function of the user that acts as a client. A client is steady if
+its latest calls have succeeded. In a set of services, the empty name stands for the clients without a service.
+"""
 
 from __future__ import annotations
 
@@ -192,6 +197,7 @@ class Executor:
         if overload:  # a service that is only slow needs time, and a restart would add load
             traffic.wait_until_steady(trial.failing, WARM_UP_S)
         else:
+            # The fault should not have touched these probes, so their rare failures show how often calls fail anyway.
             for requests in control_group.members(trial, application):
                 if not requests.is_failing and not trial.has_failed_often(requests):
                     traffic.add_undisturbed(requests, trial.injected, trial.ended)
@@ -205,6 +211,7 @@ class Executor:
         """
         steady = {requests.name for requests in trial.requests}
         requests = [requests for requests in self.traffic.requests() if requests.name in steady]
+        # Build a trial that covers only the time since the real one ended, and judge its control group.
         since = replace(
             trial, injected=trial.ended, ended=time.monotonic(), requests=requests, pods=self.traffic.pods()
         )
@@ -230,7 +237,11 @@ class Executor:
     def _require_clients(
         self, application: Application, clients: Clients, fault: PlannedFault, steady: set[str]
     ) -> None:
-        """Raise `UnmeasuredError` if the clients named in `steady` can't measure some of the fault's subjects."""
+        """Raise `UnmeasuredError` if the clients named in `steady` can't measure some of the fault's subjects.
+
+        `clients` says what could be measured at the start of the run. It is first narrowed to the clients that work
+        now.
+        """
         working = [requests for requests in self.traffic.requests() if requests.name in steady]
         names = {requests.service for requests in working}
         has_own = any(requests.is_users for requests in working)
@@ -243,7 +254,12 @@ class Executor:
         return sum((pod_lives.liveness_kills(rest, namespace) for namespace in application.namespaces), Counter())
 
     def _baseline(self, application: Application, *, long: bool) -> set[str]:
-        """Wait for an undisturbed application, and return the names of the clients whose calls succeed."""
+        """Wait for an undisturbed application, and return the names of the clients whose calls succeed.
+
+        Services that still fail are marked as broken. With `long`, the calls are watched for another `LONG_BASELINE_S`,
+        to learn how often they fail without a fault. Old calls and old work of the journeys are then dropped, so that
+        the next fault is not judged by them.
+        """
         traffic = self.traffic
         traffic.wait_until_steady({"", *application.services} - self.repairer.broken, BASELINE_TIMEOUT_S)
         requests = traffic.requests()
@@ -264,6 +280,7 @@ class Executor:
     ) -> _Performance:
         """Take the steps of the fault's scenario, and roll it back."""
         outermost, *inner = experiments.prepare(application, fault, settings, remaining_s)
+        # Only the outermost block measures anything. A fault on nodes also probes the cluster itself.
         readings = ClusterProbes if fault.hits_nodes else _Readings
         blocks = [self._block(outermost, _FurtherProbes if experiments.needs_own_probes(fault, settings) else readings)]
         blocks += [self._block(prepared, BlockClients, is_inner=True) for prepared in inner]
@@ -272,6 +289,7 @@ class Executor:
             for step in fault.procedure.steps:
                 self._take(step, performance)
             performance.held = time.monotonic()
+            # The fault is a packet filter. Before the rollback removes it, read for which targets it has hit no packet.
             if fault.procedure.is_held:
                 performance.unused = _unused(performance.block, fault, self.traffic.pods())
         return performance
@@ -326,16 +344,22 @@ class Executor:
             performance.stack.callback(burst.stop)
 
     def _await_recovery(self, performance: _Performance) -> None:
-        """Wait for the pods to recover, and record it if a rollout or a restarted prerequisite does not finish."""
+        """Wait for the pods to recover, and record it if a rollout or a restarted prerequisite does not finish.
+
+        After the failure of a node in a cluster that the run has created, the node's pods may be evicted early to save
+        time.
+        """
         fault, block = performance.fault, performance.block
         block.wait_for_recovery(
             self._eviction_wait(block).poll if performance.application.may_evict_early(fault) else None
         )
+        # A block with probes of its own (`has_limits`) is judged by the policy's limits instead.
         if fault.kind is Scenario.ROLLOUT and not (block.run.recovered or block.clients.has_limits):
             block.run.checks.append(checked("rollout-finished", None, UNFINISHED))
         if fault.kind is Stage.RESTARTED and not block.run.recovered:
             block.run.problems.append(NOT_BACK)
-            block.run.cut_short = True  # its callers are not to blame
+            # Discard the trial, because the callers are not to blame for a prerequisite that stays down.
+            block.run.cut_short = True
 
     def _await_responses(self, performance: _Performance) -> None:
         """Wait for about `RESPOND_WITHIN_S` at most, until requests to the affected services succeed again."""
@@ -390,7 +414,9 @@ class Executor:
 
     def _block(self, prepared: Prepared, clients: type[BlockClients], *, is_inner: bool = False) -> Block:
         experiment, settings, fault = prepared
-        if is_inner:  # the outermost block waits for all, once nothing is in place any more
+        # An inner block does not wait for a healthy cluster, because the outer faults are still in place when it ends.
+        # The outermost block waits after the last rollback.
+        if is_inner:
             experiment = structs.replace(experiment, healthy_within_s=0)
         block_run = preparation.open_run(experiment, settings, fault)
         on_outage = stop_conditions.on_outage(block_run, partial(self._outage_over, block_run.times))
@@ -414,7 +440,8 @@ class Executor:
     ) -> None:
         """Watch for `watch_s` seconds after the cluster became healthy, and then until requests succeed or time out.
 
-        `injected` and `healthy` are monotonic times. A failing service with a new or restarted pod gets extra time to
+        `injected` and `healthy` are monotonic times. The waits end once the clients of the services that should recover
+        are steady, or have clearly kept failing. A failing service with a new or restarted pod gets extra time to
         start.
         """
         progress.report("watching for late damage")
@@ -422,8 +449,10 @@ class Executor:
         awaited = self._expected_to_recover(application, fault)
         self.traffic.wait_until_steady(awaited, healthy + RESPOND_WITHIN_S - time.monotonic(), since=healthy)
         self.traffic.wait_until_certain(awaited, RESPOND_WITHIN_S)
-        started = (pod.services for pod in self.traffic.pods() if max([pod.created, *pod.restarts]) >= injected)
-        if starting := awaited & self.traffic.failing() & set[str]().union(*started):
+        services_of_started_pods = (
+            pod.services for pod in self.traffic.pods() if max([pod.created, *pod.restarts]) >= injected
+        )
+        if starting := awaited & self.traffic.failing() & set[str]().union(*services_of_started_pods):
             start_s = max(WARM_UP_S, *(durations.start_timeout_s(application.services[name]) for name in starting))
             self.traffic.wait_until_steady(starting, healthy + start_s - time.monotonic(), since=healthy)
             if starting.isdisjoint(self.traffic.failing()):  # their callers can recover only from now on
@@ -433,7 +462,9 @@ class Executor:
 def _has_ended_early(block: Block) -> bool:
     """Return whether a block was cut short, or never reached a point that its result needs."""
     times = block.run.times
-    # A block without limits needs no proof. A fault on calls has none if no call is made, and the trial records that.
+    # A time is `inf` if it was never reached. A block whose own probes are judged by limits must have been proven and
+    # rolled back. Any other only needs to be injected: a fault on calls has no proof if no call is made, and the trial
+    # records that case.
     awaited = (times.proven, times.rollback_finished) if block.clients.has_limits else (times.injected,)
     return inf in awaited or block.run.cut_short
 

@@ -1,4 +1,8 @@
-"""Turns a planned fault into blocks, and finds out whether they would be refused."""
+"""Turns a planned fault into blocks, and finds out whether they would be refused.
+
+A block is one injection with its rollback. A subject is one test of the plan. An edge is the calls from a caller to one
+dependency.
+"""
 
 from __future__ import annotations
 
@@ -159,7 +163,13 @@ def _without_endpoints(application: Application, service: str, settings: Setting
 
 
 def _timed(experiment: Experiment, planned: PlannedFault, settings: Settings, remaining_s: float) -> Experiment:
-    """Return the experiment with observation times that fit the estimate, the policy's limits and `remaining_s`."""
+    """Return the experiment with observation times that fit the estimate, the policy's limits and `remaining_s`.
+
+    `observe_s` is the shortest and the longest time to wait for the recovery while the fault is in place. The longest
+    should exceed both the estimate and the limit, so that a slow recovery is still measured. It is cut to the time that
+    the run has left after the fault's other steps. `watch_outage_s` is how long failing requests are watched before
+    `respond_within_s` may end the observation.
+    """
     profile = settings.load_profile()
     limit_s = max(profile.budget(experiment.fault, step) for step in ("app", "replacement-ready"))
     shortest_s, longest_s = experiment.observe_s

@@ -1,4 +1,7 @@
-"""The history of one fault of a plan. The live run and a replay both give it to `Findings`, which reads no cluster."""
+"""The history of one fault of a plan. The live run and a replay both give it to `Findings`, which reads no cluster.
+
+A block is one injection with its rollback. The `trial` is what the run's clients recorded around the fault.
+"""
 
 from __future__ import annotations
 
@@ -166,6 +169,7 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
     The user's journeys and Locust requests are always relevant. A probe is relevant if the fault may have affected its
     service. A probe that reuses a connection or keeps cookies must also have failed.
     """
+    # Bringing nodes back may end an outage, which is then reported as a lower bound.
     rollback = trial.lifted if trial.fault.hits_nodes else None
     period = outages.Period(
         start=trial.injected, end=trial.ended, rollback=rollback, format_timestamp=clock.format_timestamp
@@ -185,6 +189,7 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
         # Include the successful calls from shortly before the fault, but not the failures from before it.
         sent = requests.history.between(trial.injected - 2 * CLIENT_STEADY_S, inf)
         calls = until_timeout([call for call in sent if call.end >= trial.injected or call.ok], requests.target)
+        # The record is complete only up to the start of the oldest call that has not ended.
         until = min(requests.history.end, *requests.history.in_flight, inf)
         target = outages.measure(
             requests.name, calls, period, until, limit_s=inf if limit_s is None else limit_s, timeout_s=inf

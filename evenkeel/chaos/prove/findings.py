@@ -1,4 +1,9 @@
-"""Collects what the faults of a run have shown, and what they have left untested."""
+"""Collects what the faults of a run have shown, and what they have left untested.
+
+A subject is one test of the plan, and a `trial` is the record of one fault. A sighting is a weakness as one fault has
+shown it. A shared fault hits several targets at once. A silence is the fault that drops a service's calls to one
+dependency, and so shows which requests need it.
+"""
 
 from __future__ import annotations
 
@@ -94,7 +99,11 @@ class Findings:
         ]
 
     def plan_result(self, untested: list[Untested], notes: Sequence[str] = ()) -> PlanResult:
-        """Return the outcome for the report."""
+        """Return the outcome for the report.
+
+        A subject that got no time is reported as not measured if it did have a fault, whose result was set aside
+        because of an overload or interference (`_unclear`).
+        """
         untested = [
             Untested(omitted.subject, Omission.NOT_MEASURED, UNCLEAR)
             if omitted.omission is Omission.NO_TIME and omitted.subject in self._unclear
@@ -117,7 +126,9 @@ class Findings:
     def with_lessons(self, application: Application) -> Application:
         """Return the application with what the faults so far have shown about its calls.
 
-        Each overload also halves the number of workloads that may start pods at the same time.
+        Each call gets the requests that worked without the dependency in its silence, and whether the caller is
+        confirmed not to recover from losing it. Each overload also halves the number of workloads that may start pods
+        at the same time.
         """
         breaking = {
             (weakness.service, weakness.dependency)
@@ -146,6 +157,10 @@ class Findings:
         return replace(estimates, rows=rows, evaluated=False)  # only the tested cells decide the verdict
 
     def _final_cell(self, row: Row, estimate: Cell) -> Cell:
+        """Return the cell to report: the measured one if there is one, and never better than any measurement.
+
+        If the service has never responded, a harmless estimate becomes `unknown`.
+        """
         if estimate.effect in (Effect.OK, Effect.PART) and row.name in self.unsteady - self._steady:
             return Cell(scenario=estimate.scenario, effect=Effect.UNKNOWN, reason=NEVER_RESPONDED)
         cell = self._measured_cells.get(Subject(row.name, estimate.scenario), estimate)
@@ -287,6 +302,8 @@ class Findings:
         """Return why the fault has not shown whether the caller can start without its dependency, or None if it has.
 
         A new pod that did not start can be judged only if a silence has shown whether running pods need the dependency.
+
+        There is no doubt if a new pod became Ready before the rollback (`trial.lifted`).
         """
         call = application.call(subject)
         if any(pod.ready and pod.ready[0] <= trial.lifted for pod in trial.new_pods(call.caller)):
@@ -344,7 +361,9 @@ class Findings:
         """
         self.overloads += 1
         self._unclear.update(fault.subjects)
-        if fault.procedure.is_held:  # it starts no pods, so halving `max_starts` would not make it smaller
+        # An overload halves the number of workloads that may start pods at once. That does not shrink a packet filter,
+        # which starts no pods, so each of its subjects gets a fault of its own.
+        if fault.procedure.is_held:
             self.weaknesses.alone.update(fault.subjects)
         given_up = [subject for subject in fault.subjects if self._attempts[subject] >= MAX_ATTEMPTS - 1]
         for subject in given_up:
@@ -358,6 +377,7 @@ class Findings:
         the cluster has not healed.
         """
         if len(fault.targets) == 1:
+            # `add` has counted this fault as an attempt, but a disturbed one must not use up the repetitions.
             self._attempts.subtract(fault.subjects)
         self._disturbed.update(fault.subjects)
         self._unclear.update(fault.subjects)

@@ -1,4 +1,8 @@
-"""Combines subjects into as few faults as possible, such that each result still has one possible cause."""
+"""Combines subjects into as few faults as possible, such that each result still has one possible cause.
+
+A subject is one test of the plan. A target is what a fault hits: a service, a node, a zone, or the calls from one
+service to another. A silence is the fault that drops such calls.
+"""
 
 from __future__ import annotations
 
@@ -103,6 +107,7 @@ def _of_services(application: Application, kind: FaultKind, by_target: Subjects)
             hit(other).isdisjoint(needs(name)) for target, other in permutations(targets, 2) for name in hit(target)
         )
 
+    # The services with the fewest dependencies come first.
     return sorted(by_target, key=lambda name: (len(needs(name)), name)), independent
 
 
@@ -126,5 +131,6 @@ def _of_calls(application: Application, kind: FaultKind, by_target: Subjects) ->
         reachable = {call: application.needs(call.caller, blocked=blocked, with_soft=True) for call in shared}
         return not any(other.caller in reachable[call] for call, other in permutations(shared, 2))
 
+    # The calls to a service that is itself one of the callers come first.
     callers = {call.caller for call in calls.values()}
     return sorted(calls, key=lambda target: (calls[target].dependency not in callers, target)), independent

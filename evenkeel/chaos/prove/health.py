@@ -45,7 +45,8 @@ def degradation(replicas: int, pods: Sequence[Pod], now: float) -> str:
     for pod in pods:
         if not pod.metadata.deletion_timestamp and (state := _stuck_state(pod, now)):
             return f"pod {pod.name} {state}"
-    is_changing = not all(pod.ready for pod in pods)  # a StatefulSet creates one pod after the other
+    # Missing pods are normal while another pod is not Ready, because a StatefulSet creates one pod after the other.
+    is_changing = not all(pod.ready for pod in pods)
     return f"only {len(pods)} of its {replicas} pods exist" if len(pods) < replicas and not is_changing else ""
 
 
@@ -93,11 +94,12 @@ def restart(settings: Settings, app: Application, was_interrupted: Callable[[], 
     """
     context = _context(settings, [app])
     pods = [pod for pod in context.app_pods() if not pod.metadata.deletion_timestamp]
+    # The blast radius has the services that would lose their last Ready pod if any one of these pods were deleted.
     radius = consent.of_footprints(
         context, [Footprint(uids=[pod.metadata.uid], namespace=pod.namespace) for pod in pods]
     )
-    if overlaps := overlap.after_any_deletion(pods, pods):
-        raise ClusterError(f"{app} was not restarted: {overlaps[0]}; scale it to zero and back yourself")
+    if two_writer_risks := overlap.after_any_deletion(pods, pods):
+        raise ClusterError(f"{app} was not restarted: {two_writer_risks[0]}; scale it to zero and back yourself")
     if radius.irreversible:
         raise ClusterError(f"{app} was not restarted: {radius.irreversible[0]}")
     if consent.refusals(radius, settings, settings.load_profile(), disposable=context.cluster.disposable):

@@ -5,6 +5,11 @@ Each public check takes a `Scene` and yields a sighting for each violation. A si
 
 Two other modules check parts of the invariants. `limits` checks availability against the policy's outage limits.
 `control_group` checks the isolation of the services that a fault should not have touched at all.
+
+A `trial` is the record of one fault, and a scene is its part about one disturbed service. A sighting is a weakness as
+one fault has shown it, and `blamed` is its pair (service, dependency). A `Requests` object is one client with its
+calls. A scene's `own_clients` are the user's journeys and Locust requests. A journey's work is what the application has
+accepted from it. `trial.resumed` has, for each journey that broke, the service whose restart cured it.
 """
 
 from __future__ import annotations
@@ -47,12 +52,12 @@ def availability(scene: Scene) -> Iterator[Sighting]:
             Invariant.AVAILABILITY, Kind.STATE_LOST, evidence, requests, blamed, error=error, is_faint=False
         )
     failed = interrupted(scene)
-    is_planned = trial.fault.procedure.is_planned
-    if not (is_planned and scene.application.services[scene.service].replicas > 1):
+    is_rollout_or_drain = trial.fault.procedure.is_planned
+    if not (is_rollout_or_drain and scene.application.services[scene.service].replicas > 1):
         # Some failures are expected here, so only those on a new, Ready pod count.
         pods = Replacement(trial, scene.service)
         failed = [requests for requests in failed if len(pods.failed_on_new_pod(requests)) >= MIN_CALLS]
-    if failed and (is_planned or trial.fault.kind is Scenario.POD):
+    if failed and (is_rollout_or_drain or trial.fault.kind is Scenario.POD):
         yield scene.sighting(Invariant.AVAILABILITY, Kind.FAILED_REQUESTS, summary(trial, failed[0]), failed[0], blamed)
 
 
@@ -81,7 +86,10 @@ def _recovered(scene: Scene) -> list[Requests]:
 
 
 def _has_other_cause(scene: Scene, requests: Requests) -> bool:
-    """Return whether the disrupted node also ran another service that these requests need."""
+    """Return whether the disrupted node also ran another service that these requests need.
+
+    The user's own code (`is_users`) may need any service, so for it every other service on the node counts.
+    """
     fault, application = scene.trial.fault, scene.application
     if not fault.hits_nodes:
         return False
@@ -109,6 +117,9 @@ def isolation(scene: Scene) -> Iterator[Sighting]:
     """Yield the violations of isolation.
 
     A fault may restart no container except those of its target, and may harm only the requests that need its target.
+
+    Restarts are looked for in the callers of the scene's service, and in that service itself if the fault only took a
+    dependency from it. Harm to requests is checked only for a fault on calls.
     """
     own = [(scene.service, scene.dependency)] if scene.dependency else []
     restarts = [sighting for names in (*own, *scene.callers()) for sighting in _restarts(scene, *names)]
@@ -126,7 +137,7 @@ def _restarts(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]
     failed already before the fault, is skipped.
     """
     trial = scene.trial
-    # A leader that can't renew its Lease exits by design.
+    # Without the Kubernetes API, a leader can't renew its Lease and exits by design. Such exits don't count.
     may_be_leader = dependency == KUBERNETES_API
     if scene.application.services[service].unsupported_reason or service in trial.unsteady:
         return
@@ -143,7 +154,11 @@ def _restarts(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]
 
 
 def _unready_while_serving(scene: Scene) -> Sighting | None:
-    """Return a sighting if a pod turned unready without its dependency, although it was still serving requests."""
+    """Return a sighting if a pod turned unready without its dependency, although it was still serving requests.
+
+    Its readiness probe then depends on a dependency that some requests don't need. The requests must have succeeded
+    until a second before that. A restart is reported separately, so there is no sighting then.
+    """
     trial = scene.trial
     unready = trial.since_injection(at for pod in trial.pods_of(scene.service) for at in pod.unready)
     has_restarted = any(trial.since_injection(pod.restarts) for pod in trial.pods_of(scene.service))
@@ -153,6 +168,7 @@ def _unready_while_serving(scene: Scene) -> Sighting | None:
         return None
     evidence = f"{requests.label} succeeded until a pod turned unready, {unready[0]:.0f} s into the fault"
     evidence += f"; then {summary(trial, requests)}" if trial.failures(requests) else ""
+    # A repetition must keep the fault in place for long enough to make a pod unready again.
     hold_s = hold_beyond_s(unready[0])
     return scene.sighting(
         Invariant.ISOLATION, Kind.COUPLED_READINESS, evidence, requests, is_faint=False, hold_s=hold_s
@@ -175,9 +191,12 @@ def _harm_to_independent_requests(scene: Scene) -> Sighting | None:
 def recovery(scene: Scene) -> Iterator[Sighting]:
     """Yield the violations of recovery: after a fault, everything must work again without help.
 
-    The restart that cures a failure shows which service held the bad state.
+    The scene's service and each of its callers are checked. The restart that cures a failure shows which service held
+    the bad state. Unless the fault hit nodes, this also reports the journeys that were cured by restarting a service
+    which the fault should not have affected, and those that nothing cured.
     """
     for service, called in [(scene.service, scene.dependency), *scene.callers()]:
+        # If the failed nodes ran several services that this one needs, the node is named instead of any one of them.
         dependency = NODE if scene.loses_several(service) else called
         if dependency or scene.trial.fault.procedure.restarts_container:
             yield from _cured_journeys(scene, service, dependency)
@@ -223,7 +242,9 @@ def _broken_service(scene: Scene, service: str, dependency: str) -> Iterator[Sig
 def _blame_after_failed_restart(scene: Scene, service: str, dependency: str) -> tuple[Kind, tuple[str, str]]:
     """Return the kind of weakness, and its service and dependency, if a service stays broken after its own restart.
 
-    The bad state is then in the service that the fault hit. If it hit several, only a cure shows which one has it.
+    A restart would have cleared the service's own state, so the service that the fault hit must have lost state. If the
+    fault hit several (`dependency` is `NODE`), it is the one whose restart cured `service`. If that leads to no other
+    service, `service` itself is blamed for not recovering.
     """
     is_one_of_several = dependency == NODE
     damaged = scene.trial.cured_by.get(service, service) if is_one_of_several else scene.service
@@ -249,6 +270,7 @@ def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Sig
         else:
             symptom = f"calls of {journey.name} that began after the fault was over still failed their check"
         sighting = scene.sighting(invariant, kind, f"{symptom}; a restart of {service} cured it", journey, blamed)
+        # Of the fault's other targets, only those that may have disturbed the restarted service remain suspects.
         rivals = sighting.rivals & scene.application.suspects(trial.fault, service)
         yield replace(sighting, lasts=is_down, is_stalled=not is_down, rivals=rivals)
 
@@ -278,20 +300,24 @@ def _still_failing(trial: Trial, requests: Requests | None) -> str:
 
 
 def integrity(scene: Scene) -> Iterator[Sighting]:
-    """Yield the violations of integrity: work that was accepted from a journey must still pass the journey's check."""
+    """Yield the violations of integrity: work that was accepted from a journey must still pass the journey's check.
+
+    The scene's service is blamed. If a restart of one of its callers made the checks pass, that caller is blamed. If it
+    was the restart of an unrelated service, this scene reports nothing.
+    """
     trial = scene.trial
     for journey in scene.own_clients:
-        is_traced = journey.name in trial.resumed and not _is_down(trial, journey)  # `recovery` reports this journey
+        is_reported_by_recovery = journey.name in trial.resumed and not _is_down(trial, journey)
         culprit = trial.corrected_by.get(journey.name, scene.service)
-        is_near = culprit in scene.application.callers_of(scene.service)
-        if (evidence := _wrong_work(trial, journey)) and is_near and not is_traced:
+        is_service_or_caller = culprit in scene.application.callers_of(scene.service)
+        if (evidence := _wrong_work(trial, journey)) and is_service_or_caller and not is_reported_by_recovery:
             if journey.name in trial.corrected_by:
                 evidence += f"; they did after a restart of {culprit}"
-            missing = _accepted_without(scene, journey)
-            if missing == culprit and any(scene.callers()):
+            unavailable_service = _accepted_without(scene, journey)
+            if unavailable_service == culprit and any(scene.callers()):
                 evidence += "; all were accepted during the fault, so a caller may be to blame"
             sighting = scene.sighting(Invariant.INTEGRITY, Kind.WORK_LOST, evidence, journey, (culprit, ""))
-            yield replace(sighting, is_faint=False, accepted_without=missing)
+            yield replace(sighting, is_faint=False, accepted_without=unavailable_service)
 
 
 def _accepted_without(scene: Scene, journey: Requests) -> str:
@@ -328,6 +354,8 @@ def bounded_waiting(scene: Scene) -> Iterator[Sighting]:
     connections.
     """
     trial = scene.trial
+    # Responses are lost only for the first `LOSS_S` seconds after the injection (`in_place`). `held` is the end of the
+    # scenario, just before the rollback.
     waited_s = trial.held - trial.in_place - LOSS_S
     has_other_violation = scene.service in trial.failing or any(_restarts(scene, scene.service, scene.dependency))
     if waited_s < RESPOND_WITHIN_S or has_other_violation:

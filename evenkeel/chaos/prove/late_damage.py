@@ -1,4 +1,8 @@
-"""Notices a service that breaks only some time after a fault, while the run has gone on to other services."""
+"""Notices a service that breaks only some time after a fault, while the run has gone on to other services.
+
+A `trial` is the record of one fault, a subject is one test of the plan, and a sighting is a weakness that is not yet
+confirmed. A bystander is a service that failed during a fault although it is not known to need the fault's target.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +38,10 @@ class LateDamage:
         self._bystanders: set[str] = set()  # those that began to fail with the latest fault, and their callers
 
     def note(self, application: Application, trial: Trial, experiment: int) -> None:
-        """Remember which services a trial has disturbed. `experiment` is the index of its fault in the run."""
+        """Remember which services a trial has disturbed. `experiment` is the index of its fault in the run.
+
+        Also remember the trial's bystanders, and whether it overloaded the cluster.
+        """
         self._is_overloaded = bool(control_group.overload(trial, application))
         suspects = (sighting.weakness.service for sighting in control_group.bystanders(trial, application))
         self._bystanders = {caller for name in suspects for caller in application.callers_of(name)}

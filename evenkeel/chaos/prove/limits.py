@@ -129,7 +129,11 @@ def is_accepted_doubt(application: Application, outcome: CellOutcome) -> bool:
 
 
 def _is_in_baseline(application: Application, service: str, cell: Cell) -> bool:
-    """Return whether an audit has recorded this outage, also if it only thought it possible."""
+    """Return whether an audit has recorded this outage, also if it only thought it possible.
+
+    The baseline accepts an outage that is no worse than the recorded one. So the cell is first made as mild as it may
+    really be: shorter by the usual variation between measurements, and only possible instead of certain.
+    """
     at_least_s = None if cell.seconds is None else max(0.0, cell.seconds - OUTAGE_JITTER_S)
     lower_bound = replace(cell, seconds=at_least_s, allowed_s=None, possible=True, chain=[])
     return application.acceptance.debt.for_cell(service, lower_bound) is not None

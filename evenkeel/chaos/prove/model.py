@@ -1,4 +1,9 @@
-"""What the planner knows about an application, and the plan that it makes."""
+"""What the planner knows about an application, and the plan that it makes.
+
+A subject is one test of the plan, such as a rollout of one service. A target is what a fault hits: a service, a node, a
+zone, or the calls `caller=dependency`. A `Scenario` is a kind of fault with a column in the failure matrix, and a
+`Stage` is any other kind. A journey is a function of the user that acts as a client.
+"""
 
 from __future__ import annotations
 
@@ -212,7 +217,10 @@ class Application:
         return "+".join(self.services[name].revision for name in names if name in self.services)
 
     def needs(self, service: str, *, blocked: Collection[ServiceCall] = (), with_soft: bool = False) -> set[str]:
-        """Return the service and all that it calls, directly or not, without following the `blocked` calls."""
+        """Return the service and all that it calls, directly or not, without following the `blocked` calls.
+
+        A call that the caller was measured to work without is soft, and is followed only if `with_soft` is true.
+        """
         calls = [call for call in self.calls if (with_soft or not call.soft) and call not in blocked]
         reached = {service}
         while further := {call.dependency for call in calls if call.caller in reached} - reached:
@@ -262,7 +270,10 @@ class Application:
         return self.owns_cluster and fault.kind in (Scenario.NODE, Scenario.ZONE)
 
     def nodes_of(self, fault: PlannedFault) -> set[str]:
-        """Return the nodes that a fault may disrupt."""
+        """Return the nodes that a fault may disrupt.
+
+        A fault on nodes with an empty target hits the node of etcd's leader, which may be any control-plane node.
+        """
         if fault.kind is Scenario.ZONE:
             return {node for node, zone in self.zones.items() if zone in fault.targets}
         return (set(filter(None, fault.targets)) or set(self.control_planes)) if fault.hits_nodes else set()
@@ -282,7 +293,10 @@ class Application:
         return [name for name, service in testable.items() if not nodes.isdisjoint(service.nodes)]
 
     def affected(self, fault: PlannedFault, target: str | None = None) -> set[str]:
-        """Return the services that a fault, or one of its targets, may disturb as far as the calls are known."""
+        """Return the services that a fault, or one of its targets, may disturb as far as the calls are known.
+
+        These are the services that it hits directly, those that share a workload with them, and all of their callers.
+        """
         targets = fault.targets if target is None else [target]
         origins = {origin for hit_target in targets for origin in self.origins(fault, hit_target)}
         hit = {workload for origin in origins for workload in self.services[origin].row.workloads}

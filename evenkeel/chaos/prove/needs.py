@@ -1,4 +1,9 @@
-"""Tells from a fault on a service's calls which requests need the dependency, and which can do without it."""
+"""Tells from a fault on a service's calls which requests need the dependency, and which can do without it.
+
+A `trial` is the record of one fault, and a `scene` is its part about one service. The fault is in place from
+`trial.in_place` to `trial.lifted`. A silence is the fault that drops the calls to the dependency, and then refuses them
+for its last seconds. A `Requests` object is one client with its calls. It is real if it is more than a health check.
+"""
 
 from __future__ import annotations
 
@@ -35,7 +40,10 @@ def independent(scene: Scene) -> list[Requests]:
 
 
 def _succeeds_without(trial: Trial, requests: Requests) -> bool:
-    """Return whether all calls of a client succeeded, either throughout the silence or during its final refusal."""
+    """Return whether all calls of a client succeeded, either throughout the silence or during its final refusal.
+
+    The period must have at least `MIN_CALLS` calls, and that many must have ended before the rollback.
+    """
     starts = (trial.in_place, trial.lifted - FINAL_REFUSAL_S)
     periods = (requests.started_between(start, trial.lifted - LAST_CALLS_S) for start in starts)
     return any(
@@ -75,6 +83,7 @@ def falling_back_late(scene: Scene) -> Requests | None:
     """
     until = scene.first_trouble(scene.service) - PROPAGATION_S
     for requests, sent in _first_calls(scene.trial, scene.service, until):
+        # A call that has an error but the outcome `OK` got the right response too late.
         outcomes = Counter(outcome(call) for call in sent if call.error)
         were_late = (bool(call.error) and outcome(call) in (ProbeOutcome.OK, ProbeOutcome.TIMEOUT) for call in sent)
         if requests.is_defined and outcomes[ProbeOutcome.OK] and mostly(were_late):

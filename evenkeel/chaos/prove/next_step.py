@@ -37,7 +37,11 @@ def next_step(
 
 
 def reason_to_abort(results: Sequence[Result], *, is_namespace: bool) -> str:
-    """Return why a run must end at once, without waiting or restarting anything. It is empty if the run may go on."""
+    """Return why a run must end at once, without waiting or restarting anything. It is empty if the run may go on.
+
+    `is_namespace` says that whole namespaces are tested, and not one service. Only then does a stop condition end the
+    run. A result has `starvation` if its fault overloaded the cluster.
+    """
     if results[-1].stop_reason and is_namespace:
         return "a stop condition ended an earlier fault"
     if sum(result.injected is None for result in results[-MAX_FAULTS_IN_VAIN:]) == MAX_FAULTS_IN_VAIN:

@@ -2,6 +2,9 @@
 
 The CPU cost of a request is unknown. So the user's locustfile runs before the fault, with more users in each round,
 until the cluster reports the CPU usage that the estimate assumes.
+
+A workload's share is its present CPU usage divided by the usage that the estimate assumes. To offer a load is to reach
+a share of `ENOUGH`.
 """
 
 from __future__ import annotations
@@ -62,7 +65,10 @@ class Offer(NamedTuple):
 
 
 def offer(estimates: Estimates, fault: PlannedFault, settings: Settings) -> Offer:
-    """Return the settings with as many users as the overloads of the fault's cells need. `--locust-users` is kept.
+    """Return the load for a fault: the settings with enough Locust users to cause the overloads that it predicts.
+
+    Locust is run to find that number, but only if a cell of the fault predicts an overload, there is a locustfile, and
+    the present load is too low. A number that the user gave with `--locust-users` is measured, but not changed.
 
     Raises:
         ClusterError: The cluster can't be read.
@@ -98,8 +104,11 @@ def find_users(users: int, idle: Shares, measure: Callable[[int], Shares], round
     shares = measure(users)
     for _ in range(rounds - 1):
         added = {name: shares[name] - before for name, before in idle.items() if before < ENOUGH}
+        # For each workload, the users must grow by the share that was missing divided by the share that they have
+        # added.
         factor = min(((1 - idle[name]) / share for name, share in added.items() if share >= MIN_EFFECT), default=1.0)
         wanted = max(fewest, min(MAX_LOCUST_USERS, round(users * min(factor, MAX_GROWTH))))
+        # Stop if the users can't change, or if they are within the tolerance of the number that is needed.
         if wanted == users or abs(1 - 1 / factor) <= 1 - ENOUGH:
             break
         users = wanted
@@ -131,6 +140,7 @@ def _saturation(settings: Settings, workload: str, load: Load, seconds: float) -
     except PrometheusError as error:
         used, verdict, message = None, UNKNOWN, str(error)
     if used:
+        # The load needs `demand` pods for its `millicores`, so one pod can get `millicores / demand`.
         share = used * load.demand / load.millicores
         verdict = PASS if share >= ENOUGH else UNKNOWN
         conclusion = "confirms the overload" if share >= ENOUGH else "shows no overload"

@@ -1,4 +1,9 @@
-"""Runs the faults of a plan one after the other, and plans the rest again with what each has shown."""
+"""Runs the faults of a plan one after the other, and plans the rest again with what each has shown.
+
+A subject is one test of the plan, and a sighting is a weakness as one fault has shown it. A silence is the fault that
+drops a service's calls to one dependency. Late damage is a failure that shows only after a service seemed to have
+recovered.
+"""
 
 from __future__ import annotations
 
@@ -156,7 +161,11 @@ class PlanRun:
 
     @property
     def problems(self) -> list[str]:
-        """What the run has left broken."""
+        """What the run has left broken.
+
+        This has the errors of failed restarts, and the services and journeys that still fail. Services that were broken
+        before the first fault, or by somebody else, are left out.
+        """
         unrelated = {*self._degraded, *(self._repairer.broken_before or ())}
         broken = sorted(filter(None, (self._repairer.broken - unrelated) | self._traffic.given_up))
         errors = dict.fromkeys(self._repairer.problems)
@@ -166,6 +175,9 @@ class PlanRun:
 
     def make_plan(self, *, read_only: bool = False) -> None:
         """Observe the dependencies and make the first plan. Unless `read_only`, this starts the clients too.
+
+        With the clients running, it also checks that the journeys work without a fault. If the pending faults need it,
+        it finds the services that run only one process, and the journeys whose calls may overlap.
 
         Raises:
             RefusedError: Disruption of this cluster is not permitted.
@@ -256,7 +268,11 @@ class PlanRun:
             self._plan_again(self._latest.fault)
 
     def _suspect_late_damage(self) -> bool:
-        """Record a sighting for each service that recovered from a fault and broke later. Return True if any did."""
+        """Record a sighting for each service that recovered from a fault and broke later. Return True if any did.
+
+        Services that somebody else has broken are excluded first. The others are restarted. The sightings are also
+        added to the saved history of the latest fault, so that a replay finds them.
+        """
         self._set_aside_degraded(self._changed_by_others())
         self._traffic.ignored.update(self._degraded)
         late = list(self._late_damage.sightings(self.application))
@@ -268,7 +284,12 @@ class PlanRun:
         return bool(late)
 
     def _changed_by_others(self) -> set[str]:
-        """Return the services whose unready pods have all appeared while no fault was disturbing them."""
+        """Return the services whose unready pods have all appeared while no fault was disturbing them.
+
+        A service is left out, as possibly damaged by the run, if the run has restarted it, or if an unready pod already
+        existed during a fault on it. The same goes for a pod from before the run (`created` is `-inf`) that has been
+        Ready.
+        """
         maybe_damaged = set(self._repairer.restarted)
         for pod in self._traffic.pods():
             if pod.is_ready or pod.deleted < inf:

@@ -1,4 +1,10 @@
-"""Restarts what a fault has left broken, so that the fault can be repeated and no later one is blamed."""
+"""Restarts what a fault has left broken, so that the fault can be repeated and no later one is blamed.
+
+A `trial` is the record of one fault. A journey is a function of the user that acts as a client, and its `entries` are
+the services to which it connects. Its work is what the application has accepted from it, such as orders. Work is lost
+if the journey's check of it never passes, and a `Settlement` counts that. A journey is stalled if its calls succeed but
+its new work keeps being lost. It is given up if nothing has cured it.
+"""
 
 from __future__ import annotations
 
@@ -53,7 +59,11 @@ class Repairer:
     _no_correction: set[tuple[str, frozenset[str]]] = field(default_factory=set)  # restarts that fixed no work
 
     def note_baseline(self, requests: Collection[Requests]) -> None:
-        """Before a fault, mark the failing services as broken, and unmark those that have recovered."""
+        """Before a fault, mark the failing services as broken, and unmark those that have recovered.
+
+        A broken service stays broken while it has an unready pod. `broken_before` keeps only the services that have
+        been broken before every fault so far. Journeys that fail or are stalled are given up.
+        """
         self._note_journeys(requests)
         failing = {client.service for client in requests if client.is_failing and not client.journey}
         self.broken = failing | (self.broken & self.traffic.unready())
@@ -86,13 +96,20 @@ class Repairer:
         stuck = set() if is_overloaded else affected & {*trial.failing} & traffic.failing()
         restarts = self._restart_dependencies(application, stuck, trial.restarted)
         cured_by = {service: name for name, services in restarts.items() for service in services}
-        self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)  # the rest is late damage
+        # A failing service that the fault should not have affected is not marked as broken. `LateDamage` looks at it
+        # later.
+        self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)
         incurable = sorted(name for name in self.broken if trial.restarted.get(name) is False)
         trial = replace(trial, cured_by=cured_by, incurable=incurable)
         return self._after_services(application, trial, is_overloaded=is_overloaded)
 
     def _after_services(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
-        """Repair the failing journeys, check the work of all journeys, and return the trial with the results."""
+        """Repair the failing journeys, check the work of all journeys, and return the trial with the results.
+
+        Lost work is not held against the fault if a healthy service that the journey needs was restarted meanwhile. For
+        lost work that nothing explains, callers are restarted to see whether they only had stale state. In an
+        overloaded cluster, neither that nor the repair of failing journeys is tried.
+        """
         revived, dead = ({}, set[str]()) if is_overloaded else self._revive(application, trial)
         restarted_healthy = set(self._tried)  # each may have lost work of the journeys that need it
         # A journey may have had nothing accepted during the fault. Only new work shows that its worker is stuck.
@@ -106,14 +123,14 @@ class Repairer:
         given_up = dead | self.stalled
         self.traffic.given_up |= given_up
         losing = {name for name, settlement in work.items() if settlement.lost and not settlement.problem}
-        is_judged = Invariant.INTEGRITY in trial.fault.procedure.invariants and not is_overloaded
+        checks_integrity = Invariant.INTEGRITY in trial.fault.procedure.invariants and not is_overloaded
         unexplained = losing - resumed.keys() - given_up
         return replace(
             trial,
             work=work,
             resumed=revived | resumed,
             stalled=sorted(resumed.keys() - revived.keys()),
-            corrected_by=self._correct(application, trial, unexplained, until) if is_judged else {},
+            corrected_by=self._correct(application, trial, unexplained, until) if checks_integrity else {},
             incurable=[*trial.incurable, *sorted(given_up & self._searched_in_vain)],
         )
 
@@ -135,6 +152,7 @@ class Repairer:
             done = [name for name in roots if restarted[name]]
             now = time.monotonic()
             traffic.wait_until_steady(done, WARM_UP_S, since=now)
+            # Give the callers time to recover only if all restarted services work again.
             traffic.wait_until_steady(left, CURE_TIMEOUT_S if traffic.failing().isdisjoint(done) else 0, since=now)
             left &= traffic.failing()
             helped |= {name: name not in left for name in done}
@@ -168,14 +186,17 @@ class Repairer:
         Return two mappings by the name of a journey: the result of the check, and the service whose restart made the
         journey's work succeed again.
         """
-        # No fault hits the services of a stalled journey any more, if they are known.
+        # A stalled journey with known services needs no result, because those services get no more faults. If its
+        # services are unknown, this fault may have hit them, so its work is reported as impossible to judge.
         work = {name: Settlement(0, 0, STALLED) for name in self.stalled if not self.traffic.entries(name)}
         work |= self.traffic.settle(until, {*self.stalled, *self.traffic.given_up})
         losing = {name: settlement for name, settlement in work.items() if settlement.lost and not settlement.problem}
+        # To tell whether a journey still loses work, wait for so many new calls that `EXPECTED_LOSSES` would be lost.
         samples = {
             name: ceil(EXPECTED_LOSSES * settlement.accepted / settlement.lost) for name, settlement in losing.items()
         }
-        # The sample's work stays, so that the next fault has something stored that it can lose.
+        # Work from before this time is not checked after the next fault. The work of the new calls is checked, so that
+        # the next fault has something stored that it can lose.
         self.undisturbed_since = max(self.undisturbed_since, time.monotonic() if losing else trial.healthy)
 
         def stalled(journeys: Collection[str]) -> set[str]:
@@ -183,7 +204,8 @@ class Repairer:
 
         resumed, incurable = self._search_cure(application, trial, stalled(samples), stalled)
         self.stalled |= incurable
-        if resumed:  # what had only been waiting is done by now
+        # Work that seemed lost may only have been waiting for the restarted service, so check it again.
+        if resumed:
             again = self.traffic.settle_again(resumed, until)
             work |= {name: again[name] for name in resumed if again[name].lost < work[name].lost}
         return work, resumed
@@ -224,6 +246,8 @@ class Repairer:
         if not failed:
             return {}, set()
         failing = partial(self.traffic.failing_journeys, timeout_s=CURE_TIMEOUT_S)
+        # If services were just restarted, give the journeys time to recover. One that does is credited to the service
+        # that cured it after an earlier fault, if that service was among the restarted ones.
         left = failing(failed, timeout_s=CURE_TIMEOUT_S if trial.restarted else 0)
         as_before = {name: self.cures[name] for name in failed - left if self.cures.get(name) in trial.restarted}
         cured, left = self._search_cure(application, trial, left, failing)
@@ -236,6 +260,8 @@ class Repairer:
 
         `still_broken` returns those of the given journeys that don't work yet. Return the service that has cured each
         journey, and the journeys that remain broken.
+
+        If every possible cure was tried, the remaining journeys are remembered as incurable.
         """
         cured: dict[str, str] = {}
         entries = [self.traffic.entries(journey) for journey in broken]
@@ -243,7 +269,8 @@ class Repairer:
         likeliest_first = _possible_cures(application, trial.fault, entries, earlier)
         spared = {*trial.restarted, *application.failing}
         untried = set(likeliest_first) - spared
-        # If a journey connects to only one service, that is as broken as one whose probes fail.
+        # If a broken journey connects to only one service, that service counts as unhealthy. It may then be restarted
+        # even if the plan has no rollout of it.
         unhealthy = {name for known in entries if len(known) == 1 for name in known}
         for name in self._candidates(likeliest_first, spared, unhealthy):
             if not broken or not self._try_restart(application, name):

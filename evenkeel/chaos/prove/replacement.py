@@ -1,4 +1,8 @@
-"""Joins failed requests with the pods that were starting or stopping at that time."""
+"""Joins failed requests with the pods that were starting or stopping at that time.
+
+A `trial` is the record of one fault, and a `Requests` object is one client with its calls. `pod.ready` lists the times
+at which a pod became Ready. `PROPAGATION_S` is how long a change of the endpoints takes to reach the proxies.
+"""
 
 from __future__ import annotations
 

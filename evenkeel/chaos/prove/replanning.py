@@ -1,4 +1,8 @@
-"""Keeps the plan in step with the cluster: estimates again after each fault, and avoids what would be refused."""
+"""Keeps the plan in step with the cluster: estimates again after each fault, and avoids what would be refused.
+
+A subject is one test of the plan. An `Aim` is one target of a fault together with the kind of the fault. A dry run
+makes a fault's safety checks without injecting it.
+"""
 
 from __future__ import annotations
 
@@ -83,7 +87,8 @@ class Replanner:
             )
             if refused is not None:
                 self._avoid(application, refused)
-            elif not unchecked:  # otherwise the dry runs have used up some of the time
+            # New dry runs take time. After any, the plan is made once more with the time that is left now.
+            elif not unchecked:
                 return plan
 
     def _exclude_unavailable_scenarios(self, application: Application, subjects: Collection[Subject]) -> None:
@@ -100,7 +105,11 @@ class Replanner:
                 self.unavailable[kind] = self._rights_advice
 
     def dry_run(self, application: Application, fault: PlannedFault) -> runner.DryRun:
-        """Return the fault's dry run, which is kept until the next fault has run."""
+        """Return the fault's dry run, which is kept until the next fault has run.
+
+        A dry run may wait for the services or nodes that it hits to become healthy. Those that stayed unhealthy are
+        remembered, and later dry runs don't wait for them again until one has been accepted.
+        """
         aims = tuple(fault.aims)
         if aims not in self._dry_runs:
             hit = (
@@ -122,17 +131,17 @@ class Replanner:
         Each target gets a dry run of its own, and is excluded if that is refused. If every target is accepted alone,
         the subjects get separate faults instead.
         """
-        accepted = True
+        are_all_accepted_alone = True
         for aim in fault.aims:
             subjects = fault.subjects_of(aim.target)
             dry_run = self.dry_run(application, dataclasses.replace(fault, targets=(aim.target,), subjects=subjects))
-            accepted &= not dry_run.refusals
+            are_all_accepted_alone &= not dry_run.refusals
             if dry_run.lacks_rights:
                 self._refused[aim] = Omission.NOT_APPLICABLE, self._rights_advice
             elif dry_run.refusals:
                 omission = Omission.NOT_APPLICABLE if dry_run.not_applicable else Omission.REFUSED
                 self._refused[aim] = omission, "; ".join(dry_run.refusals)
-        if accepted:
+        if are_all_accepted_alone:
             self.separate(fault.subjects)
 
     def separate(self, subjects: Iterable[Subject]) -> None:
@@ -150,8 +159,10 @@ class Replanner:
         `seconds` is how long the fault took, or None if that is not typical of its kind.
         """
         if seconds is not None:
+            # `fault.seconds` already includes the earlier slowdown, so the new ratio is multiplied with it.
             slowdown = self._slowdowns.get(fault.kind, 1.0)
             self._slowdowns[fault.kind] = max(1.0, slowdown * seconds / fault.seconds)
         self._dry_runs.clear()
-        if fault.scenario is not None:  # whether a node may be hit depends on its pods
+        # Such a fault moves pods. A node that was refused because of its pods may now be accepted, so try it again.
+        if fault.scenario is not None:
             self._refused = {aim: why for aim, why in self._refused.items() if not hits_nodes(aim.kind)}

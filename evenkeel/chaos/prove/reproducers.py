@@ -1,4 +1,9 @@
-"""Writes, for a weakness, a short pytest file that uses only the public API and fails until the weakness is fixed."""
+"""Writes, for a weakness, a short pytest file that uses only the public API and fails until the weakness is fixed.
+
+A sighting is the weakness as one fault has shown it. Its `subject` is the test of the plan that the fault ran, and its
+`requests` is the client that showed the weakness, if any. A journey is a function of the user that acts as a client,
+and a burst is a number of its calls that overlap.
+"""
 
 from __future__ import annotations
 
@@ -141,7 +146,11 @@ def _app(service: Service) -> str:
 
 
 def _body(application: Application, sighting: Sighting, settings: Settings) -> list[str]:
-    """Return the lines of the test function. They are built from the inside out: assertions, fault, then clients."""
+    """Return the lines of the test function. They are built from the inside out: assertions, fault, then clients.
+
+    The fault and the assertions are repeated in a loop if the failures were few (`is_faint`) or did not show in every
+    fault. An exceeded limit that no client has shown needs only `assert_survives`.
+    """
     if sighting.weakness.kind is Kind.LIMIT_EXCEEDED and sighting.requests is None:
         hit = application.services[sighting.subject.service]
         return [_call("assert_survives", PROCEDURES[sighting.subject.kind].fault, app=_app(hit))]
@@ -181,6 +190,7 @@ def _with_client(application: Application, sighting: Sighting, settings: Setting
         locustfile = settings.locustfile or settings.load_profile().traffic.locustfile
         client = f"chaos.locust({_path(locustfile)})"
     if sighting.is_stalled:
+        # The journey's calls succeeded, but its work was no longer done. So a second run of it checks only new work.
         later = _block(f"{client} as later", [f"time.sleep({FLAPPING_S:.0f})  # to reach every replica"])
         return [*_block(f"{client} as {CLIENT}", lines), *later, "assert later.lost == 0"]
     return _block(f"{client} as {CLIENT}", lines)
@@ -200,7 +210,11 @@ def _journeys(sighting: Sighting) -> dict[str, str]:
 
 
 def _is_restart_of_other(sighting: Sighting) -> bool:
-    """Return whether the weakness is about container restarts that the test's `fault.restarts` would not count."""
+    """Return whether the weakness is about container restarts that the test's `fault.restarts` would not count.
+
+    `fault.restarts` counts only the pods that the test's fault watches. Those are the pods of the subject's service,
+    except in `Stage.GONE`, where they are the dependency's.
+    """
     subject = sighting.subject
     is_followed = sighting.weakness.service == subject.service and subject.stage is not Stage.GONE
     return sighting.weakness.kind in _RESTARTS and not is_followed
@@ -261,7 +275,11 @@ def _step(application: Application, sighting: Sighting, step: ScenarioStep, rest
 
 
 def _fault(application: Application, subject: Subject, **options: bool) -> str:
-    """Return the code of the `chaos.fault(...)` call that injects the subject's fault."""
+    """Return the code of the `chaos.fault(...)` call that injects the subject's fault.
+
+    A fault on calls names them as `edges`, in the form `caller=dependency`. Any other fault names as `app` the workload
+    that it hits. The restart of a prerequisite also names the caller, so that its recovery is awaited.
+    """
     procedure = PROCEDURES[subject.kind]
     service = application.services[subject.service]
     if procedure.hits is Hits.CALL:
@@ -279,6 +297,7 @@ def _hold_s(sighting: Sighting, caller: Service) -> float:
     kind = sighting.weakness.kind
     if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK) and sighting.subject.stage is Stage.SILENT:
         return durations.MIN_HOLD_S  # later requests may queue behind calls that do time out
+    # A container that its liveness probe kills needs time to stop before the restart shows.
     stop_s = caller.stop_s if kind is Kind.COUPLED_LIVENESS else 0.0
     return max(sighting.hold_s, durations.hold_s(caller, sighting.subject.kind) + stop_s)
 

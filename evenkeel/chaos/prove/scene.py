@@ -1,4 +1,9 @@
-"""A scene is the part of a trial that concerns one service. Invariants, causes and advice each examine a scene."""
+"""A scene is the part of a trial that concerns one service. Invariants, causes and advice each examine a scene.
+
+A trial is the record of one fault, and a subject is one test of the plan. A target is what the fault hits, and a shared
+fault has several. A `Requests` object is one client with its calls: a probe of one `service`, or the user's own code
+(`is_users`). A journey's `entries` are the services to which it connects, and are empty if that is unknown.
+"""
 
 from __future__ import annotations
 
@@ -122,7 +127,11 @@ class Scene:
 
 
 def scenes(trial: Trial, application: Application) -> Iterator[Scene]:
-    """Yield a scene for each service that the trial's fault has disturbed directly."""
+    """Yield a scene for each service that the trial's fault has disturbed directly.
+
+    If the fault tests how callers cope without a dependency (`is_about_callers`), these are the callers. Otherwise they
+    are the services whose pods it hit.
+    """
     fault = trial.fault
     for target in fault.targets:
         if fault.procedure.is_about_callers:
@@ -147,7 +156,11 @@ def suspects(application: Application, fault: PlannedFault, requests: Requests) 
 
 
 def own_clients(application: Application, trial: Trial, target: str) -> list[Requests]:
-    """Return the user's journeys and Locust requests that one target of the trial's fault may have disturbed."""
+    """Return the user's journeys and Locust requests that one target of the trial's fault may have disturbed.
+
+    The target must be among the client's `suspects`. A client that is known not to need the target is included only if
+    it was clearly harmed, which suggests an unknown dependency.
+    """
     fault = trial.fault
     clients = (requests for requests in trial.requests if requests.is_users)
     return [

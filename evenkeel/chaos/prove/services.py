@@ -1,4 +1,8 @@
-"""Decides which subjects the clients can measure, and which services a run has tested."""
+"""Decides which subjects the clients can measure, and which services a run has tested.
+
+A subject is one test of the plan, such as a rollout of one service. A row of the failure matrix has `probed_as` if the
+service has a Kubernetes Service.
+"""
 
 from __future__ import annotations
 
@@ -19,6 +23,7 @@ NO_SERVICE = "nothing would measure the fault, because it has no Service; add a 
 def is_user_facing(application: Application, name: str) -> bool:
     """Return whether users may call a service: it is exposed, or no other Service is known to be in front of it."""
     row = application.services[name].row
+    # These are its callers, except those that it calls in turn.
     in_front = application.callers_of(name) - application.needs(name, with_soft=True)
     is_backend = any(application.services[caller].row.probed_as for caller in in_front)
     return bool(row.probed_as and row.workloads) and (row.entry_point or not is_backend)

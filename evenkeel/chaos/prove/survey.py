@@ -182,7 +182,12 @@ def find_calls(
 
 
 def _by_call(names: Mapping[str, str], edges: Iterable[Edge]) -> Iterator[tuple[tuple[str, str], Edge]]:
-    """Yield the edges from the named services, each with the names of its caller and its dependency."""
+    """Yield each edge that is a call by one of the services, with the names of its caller and its dependency.
+
+    `names` maps object references, such as `Deployment shop/web`, to the names of services. The edge must lead to
+    another service, to any Service, or to an address, which has no kind. An `external_only` edge leads from a backend
+    to the proxy in front of it, and is no call.
+    """
     for edge in edges:
         kind, _, target = edge.target.rpartition(" ")
         caller, dependency = names.get(edge.source), names.get(edge.target, target)

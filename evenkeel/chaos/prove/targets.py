@@ -1,4 +1,7 @@
-"""Finds the targets on which a fault tests a subject the way that its estimate assumes."""
+"""Finds the targets on which a fault tests a subject the way that its estimate assumes.
+
+A subject is one test of the plan: a kind of fault for one service, or for one of its dependencies.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,10 @@
-"""The clients that run from the first fault to the last, and the record of the application's pods."""
+"""The clients that run from the first fault to the last, and the record of the application's pods.
+
+A client is a probe, a request of the locustfile, or a journey, which is a function of the user. A journey's work is
+what the application has accepted from it. To settle it is to run the journey's checks, and it is lost if they never
+pass. A client is steady if its latest calls have succeeded. `_rows` maps each Kubernetes Service to the name of the
+service under test that it belongs to.
+"""
 
 from __future__ import annotations
 
@@ -76,7 +82,12 @@ class PlanTraffic:
         self._failed: Counter[str] = Counter()
 
     def _expected_clients(self, application: Application) -> Clients:
-        """Return what the clients can measure if all of their requests succeed."""
+        """Return what the clients can measure if all of their requests succeed.
+
+        A service is measured if a probe pod can reach its Service, if `--app-url` is given, or if the policy has probes
+        for it. `accepted` has the services that the policy allows to stay untested. `has_own` says that the user has
+        clients or checks of their own, which may notice a fault on any service.
+        """
         settings, profile = self._settings, self._profile
         has_route = set(service_requests.allowed_routes(profile)) - {routes.DNS}
         probed = frozenset(
@@ -117,7 +128,8 @@ class PlanTraffic:
         progress.report("starting the clients")
         warm_at = time.monotonic() + WARM_UP_S
         choice = service_requests.requests_for(self.context, self._profile)
-        # A further port may belong to a Service that also selects other workloads, and so is not tested.
+        # A probe of an additional port (`further_port`) may go to a Service that also selects other workloads. Such a
+        # Service is not under test, so the probe is dropped.
         own = [target for target in choice.targets if not target.further_port or target.service in self._rows]
         self.targets = service_requests.as_real_clients(own)
         self.keep_sending()
@@ -125,7 +137,8 @@ class PlanTraffic:
         sent = service_requests.first_responses(self._sender, max(HANG_S + 2, warm_at - time.monotonic()))
         self._note_responses([*choice.rejected, *sent])
         self._warn_if_blocked([*choice.rejected, *sent])
-        # What has never succeeded would look like the damage of the first fault.
+        # Keep only the probes that have succeeded. The failures of any other would look like damage from the first
+        # fault.
         self.targets = [request.target for request in sent if request.has_succeeded]
 
     def _entry_ports(self) -> dict[int, str]:
@@ -143,7 +156,10 @@ class PlanTraffic:
         return frozenset(self._services_by_port[port] for port in ports if is_known)
 
     def _require_addresses(self) -> None:
-        """Try each of the user's clients alone. One that calls a real system would pass every fault on kind."""
+        """Raise `JourneyError` or `LocustfileError` unless each of the user's clients sends requests to this cluster.
+
+        Each is tried alone. A client that calls a real system instead would pass every fault on kind.
+        """
         for reference in self._profile.journeys:
             require_address(reference)
         users = locustfile.configured(self._settings, self._profile)

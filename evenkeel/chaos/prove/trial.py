@@ -102,8 +102,10 @@ class Requests:
         """Whether failures have lately alternated with successes, as they do while one replica is broken."""
         calls = self.history.calls
         last = max((number for number, call in enumerate(calls) if not call.ok), default=None)
+        # The last failure is no longer recent after `FLAPPING_CALLS` calls or `FLAPPING_S` seconds.
         if last is None or len(calls) - last > FLAPPING_CALLS or self.history.end - calls[last].end > FLAPPING_S:
             return False
+        # The period before it must have at least two separate runs of failures, and `MIN_CALLS` failures in total.
         failures = [not call.ok for call in calls[: last + 1] if call.end > calls[last].end - FLAPPING_S]
         outages = sum(has_failed for has_failed, _ in groupby(failures[-FLAPPING_CALLS:]))
         return outages > 1 and sum(failures[-FLAPPING_CALLS:]) >= MIN_CALLS
@@ -227,7 +229,11 @@ class Trial:
         return requests.history.unmeasured_between(self.injected, self.ended)
 
     def gap_s(self, requests: Requests) -> float:
-        """Return the longest time since the injection in which it is unknown what these requests experienced."""
+        """Return the longest time since the injection in which it is unknown what these requests experienced.
+
+        That is the longest time for which the client itself did not run. It is infinite if the client's record has a
+        problem, or is incomplete up to the time at which the pods were healthy again.
+        """
         history = requests.history
         if history.problem or not history.is_complete(self.healthy):
             return inf

@@ -1,4 +1,8 @@
-"""Decides which subjects are tested first, from their estimates and the results of earlier runs."""
+"""Decides which subjects are tested first, from their estimates and the results of earlier runs.
+
+A subject is one test of the plan. A silence is the fault that drops a service's calls to one dependency. Some other
+faults on that dependency (stages) can be judged only after it.
+"""
 
 from __future__ import annotations
 
@@ -39,6 +43,7 @@ def urgency(application: Application, subject: Subject, results: Mapping[Subject
         return key
     stages = [*JUDGED_BY_SILENCE, *([Stage.AWAY_AT_START] if subject.dependency in application.services else [])]
     later = (_own_urgency(application, application.call(subject).subject(stage), results) for stage in stages)
+    # Take over the urgency of a later stage, but keep the silence's own, earlier position (`key[2]`).
     return min(key, *((tier, at, key[2]) for tier, at, _ in later))
 
 
@@ -52,7 +57,7 @@ def _own_urgency(
     if subject.kind is Stage.RESTARTED:  # last, because no other fault could follow if a stand-in lost its data
         return Urgency.ESTIMATED, "", order + 1
     cell = application.cell(subject)
-    is_certain = (
+    has_firm_estimate = (
         hits_nodes(subject.kind) and cell is not None and cell.effect is not Effect.UNKNOWN and not cell.possible
     )
-    return Urgency.ESTIMATED if is_certain else Urgency.UNKNOWN, "", order
+    return Urgency.ESTIMATED if has_firm_estimate else Urgency.UNKNOWN, "", order

@@ -50,7 +50,11 @@ class Footprint(msgspec.Struct, frozen=True, kw_only=True):
         return msgspec.structs.replace(self, max_pods=self.max_pods - removed)
 
     def covers(self, pods: Sequence[Pod]) -> bool:
-        """Return whether all of `pods` can be unavailable at once."""
+        """Return whether all of `pods` can be unavailable at once.
+
+        They can't if they are more than the fault picks, or if a PodDisruptionBudget protects one. Otherwise each must
+        be named in `uids`, or run on nodes that the fault can hit at once.
+        """
         if len(pods) > self.max_pods or any(_keeps_one(budget, pods) for budget in self.budgets):
             return False
         return self.covers_nodes({pod.spec.node_name or "" for pod in pods if pod.metadata.uid not in self.uids})

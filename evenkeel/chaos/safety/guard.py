@@ -118,6 +118,8 @@ class Guard:
                         f"this process was paused or stuck for more than {self._timeout_s} s, so its watchdog has "
                         f"undone its changes; nothing more is changed in this experiment, see {self.log}"
                     )
+                # Ask again after a slow response. This process may have been paused, and the watchdog may have rolled
+                # back since it answered.
                 if since_boot_s() - sent <= MAX_RESPONSE_AGE_S:
                     return
 

@@ -36,7 +36,7 @@ def preload(entries: Iterable[Entry], open_cluster: ClusterOpener = reopen) -> N
     On a machine that a fault keeps busy, loading takes longer than the rollback (7.6 s were measured beside a CPU hog
     on two cores), and on a full disk it may fail.
     """
-    opened: list[Mapping[str, str]] = [{}]
+    opened: list[Mapping[str, str]] = [{}]  # a rollback with an empty reference needs no cluster
     for entry in entries:
         try:
             resolve(entry.rollback.action)
@@ -108,7 +108,11 @@ def _record_done(journal: Journal, entry: Entry, by: str, paused: bool) -> None:
 
 
 def _try_rollback(entry: Entry, open_cluster: ClusterOpener, incomplete: list[str]) -> str:
-    """Apply the entry's rollback. Return the error message, or an empty string on success."""
+    """Apply the entry's rollback. Return the error message, or an empty string on success.
+
+    It also counts as a success if the cluster no longer exists, or if the rollback could not restore everything. In the
+    latter case, what is left to do is appended to `incomplete`.
+    """
     try:
         apply_rollback(entry.rollback, open_cluster)
     except IncompleteRollbackError as error:

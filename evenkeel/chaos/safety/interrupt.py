@@ -21,6 +21,7 @@ def track_signals() -> Iterator[Callable[[], bool]]:
     reader, writer = os.pipe()
     os.set_blocking(reader, False)
     os.set_blocking(writer, False)
+    # Python writes the number of each signal to this pipe as one byte, whichever Python handler is installed.
     previous = signal.set_wakeup_fd(writer, warn_on_full_buffer=False)
 
     received: set[int] = set()
@@ -78,6 +79,10 @@ def collected_signals() -> Iterator[Sequence[int]]:
 
 @contextmanager
 def _handling(handle: Callable[[int, FrameType | None], None]) -> Iterator[None]:
+    """Handle SIGINT and SIGTERM with `handle` during a `with` statement, and then restore the earlier handlers.
+
+    An ignored signal stays ignored. Outside the main thread this does nothing, because Python allows no handlers there.
+    """
     gets_signals = threading.current_thread() is threading.main_thread()
     previous = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM) if gets_signals}
     try:

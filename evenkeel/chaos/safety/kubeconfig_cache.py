@@ -38,7 +38,9 @@ def _copy(path: Path, context: str | None, impersonated_user: str) -> bytes | No
     That is the case if one of the kubeconfig's files is missing, if the context can't be read, or if it impersonates
     another user than `impersonated_user`.
     """
-    if kubeconfig.absolute(path) != path:  # without one of its files, a name may stand for another user
+    # `path` may list several files, and `absolute` leaves out the missing ones. Without one of its files, the same
+    # context may stand for another user.
+    if kubeconfig.absolute(path) != path:
         return None
     try:
         _, _, user = kubeconfig.entries(path, context)

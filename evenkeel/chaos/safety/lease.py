@@ -236,6 +236,7 @@ def delete_run_namespace(cluster: Cluster) -> None:
     """
     rest = Rest.for_cluster(cluster)
     lease = _read_held(rest)
+    # Another run that holds the Lease may still need its access to the nodes.
     if lease is None or _age_s(lease) >= DURATION_S:
         cluster.disconnect_nodes()
     if not created_by_a_run(rest):
@@ -244,6 +245,7 @@ def delete_run_namespace(cluster: Cluster) -> None:
     try:
         cleanup_lease.take()
     except LeaseBusyError:
-        return  # that run will do it
+        # Another run uses the namespace, and will delete it when it ends.
+        return
     cleanup_lease.stop_renewing()
     rest.delete(f"/api/v1/namespaces/{NAMESPACE}")

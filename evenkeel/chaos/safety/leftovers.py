@@ -133,6 +133,7 @@ def roll_back(leftover: Leftover, timeout_s: float, *, take_over: bool = False) 
         if leftover.state is State.RUNNING:
             advice = f"{leftover.run} has been running since {owner.at} and undoes its own changes. To stop it: "
             return HealedRun(run=leftover.run, state=leftover.state, advice=f"{advice}`kill {owner.process.pid}`")
+        # The runner is dead, and its watchdog is still retrying. Wait for the watchdog, or else kill it.
         if not take_over:
             if any(not journal.pending() for _ in attempts(timeout_s, POLL_INTERVAL_S)):
                 return HealedRun(run=leftover.run, state=leftover.state, undone=leftover.changes)

@@ -61,7 +61,8 @@ class Monitor:
 
     def __init__(self) -> None:
         self.trigger: Trigger | None = None
-        # These lists are counters, because a signal handler cannot take a lock.
+        # The lengths of these lists count the open `watching` and `uninterrupted` statements. Appending to a list needs
+        # no lock, which a signal handler could not take.
         self._watches: list[None] = []
         self._protected: list[None] = []
         self._may_interrupt = False
@@ -126,7 +127,12 @@ class Monitor:
             yield
 
     def _watch(self, condition: StopCondition, ended: threading.Event, roll_back: Callable[[], None]) -> None:
-        """Poll one condition. Once it triggers, keep signalling the main thread until all watches have ended."""
+        """Poll one condition until it triggers or `ended` is set.
+
+        Only the first trigger is recorded. The main thread is then signalled until every `watching` statement has
+        ended, repeatedly because it ignores the signal within `uninterrupted`. If that takes longer than
+        `GRACE_PERIOD_S`, a timer calls `roll_back`.
+        """
         while (trigger := evaluate(condition)) is None:
             if ended.wait(POLL_S):
                 return

@@ -41,6 +41,7 @@ def expression_holds(prometheus: Prometheus, query: str) -> str:
             give an empty result, which must not be taken for good news.
     """
     expression = _parse(query)
+    # For a comparison, `inputs` are the subqueries that must have data. It is None if the query computes a value.
     inputs = _filter_inputs(expression)
     if inputs is None and _has_filter(expression):
         raise ValueError(
@@ -146,6 +147,7 @@ def _filter_inputs(expression: Expr) -> list[str] | None:
     operator = str(expression.op)
     left = _filter_inputs(expression.lhs)
     right = _filter_inputs(expression.rhs)
+    # `a unless b` is a filter if `a` is one, `a or b` if both are, and `a and b` if either is.
     if operator == "unless":
         return left
     if operator == "or" and left is not None and right is not None:

@@ -60,11 +60,12 @@ class SafetySession:
         self.journal.open(RUNNER_ROLE, cluster.reference())
         self.guard = Guard(self.journal)
         self.guard.start()
+        # All experiments share the Lease and the namespace, so `clean_up` skips the journal entries in `_shared`.
         shared = [rollback(lease.release, "give the Lease back", cluster, {"holder": holder})]
         if not cluster.confined_to:
             shared.insert(0, rollback(lease.delete_run_namespace, "remove the namespace of the run", cluster))
         try:
-            self._shared = frozenset([self.journal.record("", cleanup) for cleanup in shared])  # by all experiments
+            self._shared = frozenset([self.journal.record("", cleanup) for cleanup in shared])
         except Exception:
             self.guard.stop(wait_s=WATCHDOG_STOP_TIMEOUT_S)
             raise

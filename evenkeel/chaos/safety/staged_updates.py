@@ -42,5 +42,5 @@ def _is_outdated(pod: Pod, kind: str, workload: dict[str, Any]) -> bool:
     status = mapping(workload, "status")
     if kind == "StatefulSet":
         return pod.labels.get("controller-revision-hash") != status.get("updateRevision")
-    # A DaemonSet only counts its updated pods.
+    # A DaemonSet's status names no revision. If any of its pods is not updated, assume that this one is not.
     return bool(status.get("updatedNumberScheduled", 0) < status.get("currentNumberScheduled", 0))

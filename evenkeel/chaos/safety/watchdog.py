@@ -88,7 +88,11 @@ class Watchdog:
                 return RUNNER_DIED
 
     def _read(self) -> str:
-        """Process the runner's messages. Return the reason if it is gone, and otherwise an empty string."""
+        """Process the runner's messages. Return the reason if it is gone, and otherwise an empty string.
+
+        Any message counts as a heartbeat. It also makes the watchdog load what it needs to roll back new journal
+        entries. A request to make a change is denied if the watchdog has intervened since the experiment began.
+        """
         data = os.read(0, 65536)
         if not data:
             return RUNNER_DIED
@@ -109,9 +113,10 @@ class Watchdog:
         return ""
 
     def _roll_back_paused(self) -> None:
-        """Roll back the faults of an unresponsive runner, unless that was done and it has not been scheduled since.
+        """Roll back the faults of an unresponsive runner, and deny it further changes in this experiment.
 
-        The run's own objects are kept, because the runner is still alive.
+        Nothing is done if the runner has had no context switch since the last rollback, because it can't have changed
+        anything. The run's own objects, such as its namespace and Lease, are kept, because the runner is still alive.
         """
         switches = context_switches(self._pid)
         if switches == self._switches:

@@ -156,6 +156,7 @@ def _own_rules(endpoint: Mapping[str, Any], key: str) -> list[Rule]:
 
 
 def _credentials(endpoint: Mapping[str, Any], read_secret: SecretReader) -> dict[str, Any]:
+    """Return the settings of a scrape job for the endpoint's basic authentication or token, read from Secrets."""
     if basic := mapping(endpoint, "basicAuth"):
         return {"basic_auth": {key: read_secret(mapping(basic, key)) for key in ("username", "password")}}
     token = mapping(endpoint, "authorization.credentials") or mapping(endpoint, "bearerTokenSecret")

@@ -32,7 +32,10 @@ _hypothesis_scope = ExitStack()
 
 
 def configure_control(experiment: dict[str, Any]) -> None:
-    """Raise `SystemExit` with code 4 unless disruption is allowed. Chaos Toolkit calls this hook first."""
+    """Read the settings, and route the experiment's actions through `run_fault`. Chaos Toolkit calls this hook first.
+
+    Raises `SystemExit` with code 4 if the experiment or the settings are invalid, or disruption is not allowed.
+    """
     global _settings
     try:
         _guard_method(experiment)
@@ -45,6 +48,7 @@ def configure_control(experiment: dict[str, Any]) -> None:
         raise SystemExit(USAGE_EXIT_CODE)
     with suppress(Exception):  # the hypothesis or the fault reports why the cluster can't be opened
         cluster = _settings.open_cluster()
+        # Remember the kubeconfig's path, because $KUBECONFIG changes while the hypothesis is evaluated.
         if _settings.cluster == clusters.BY_KUBECONFIG:
             _settings = msgspec.structs.replace(_settings, kubeconfig=str(cluster.kubeconfig))
 

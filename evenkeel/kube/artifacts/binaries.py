@@ -26,7 +26,10 @@ def ensure_built(product: Product, progress: Progress) -> Path:
 
 
 def required(images_pulled: bool, kubernetes_packaged: bool = False) -> BinaryList:
-    """Return the binaries that the lab needs. If images are pulled, these are only the ones that run outside images."""
+    """Return the binaries that the lab needs. If images are pulled, these are only the ones that run outside images.
+
+    With `kubernetes_packaged`, the binaries of a Kubernetes release come from conda-forge.
+    """
     binaries = [
         (product, binary)
         for product in PRODUCTS
@@ -46,7 +49,9 @@ def missing(binaries: BinaryList) -> BinaryList:
 
 
 def obtain(binaries: BinaryList, progress: Progress) -> None:
-    """Download or build the missing binaries, each into the directory of its product. Hold the cache's lock.
+    """Download or build the missing binaries, each into the directory of its product.
+
+    The caller must hold the cache's lock.
 
     Raises:
         ArtifactError: A download or a build fails.
@@ -84,6 +89,7 @@ def combined_key(binaries: BinaryList) -> str:
 
 
 def _download(absent: set[str], progress: Progress) -> None:
+    """Download the official releases that contain any of the `absent` binaries, skipping unreachable hosts."""
     published = [(p, r) for p in PRODUCTS for r in downloads.releases(p) if absent & set(r.members.values())]
     for host in dict.fromkeys(release.host for _, release in published):
         if not downloads.reachable(host):

@@ -87,7 +87,10 @@ def atomic_directory(destination: Path) -> Iterator[Path]:
 
 
 def ensure_entry(destination: Path, fill: Callable[[Path], None]) -> Path:
-    """Return the cache entry `destination`, created with `fill` if missing, and mark it as used. Hold the lock."""
+    """Return the cache entry `destination`, created with `fill` if missing, and mark it as used.
+
+    Old and unfinished entries beside it are removed. The caller must hold the cache's lock.
+    """
     if not destination.is_dir():
         with atomic_directory(destination) as staging:
             fill(staging)
@@ -106,7 +109,7 @@ def ensure_entry_with_lock(destination: Path, lock_dir: Path, progress: Progress
 def prune_siblings(used: Path) -> None:
     """Mark the entry `used` as used now, and remove sibling entries that are unfinished or unused for a week.
 
-    Newer entries stay, because another checkout may be running a lab from them. Hold the lock.
+    Newer entries stay, because another checkout may be running a lab from them. The caller must hold the cache's lock.
     """
     os.utime(used)
     for entry in used.parent.iterdir():

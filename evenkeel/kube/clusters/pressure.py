@@ -58,6 +58,7 @@ def usage(counters: str, cluster_s: Mapping[str, float], overhead_share: float =
         return None
     user, nice, system, _idle, _iowait, irq, softirq, steal = (int(n) / TICKS_PER_S for n in total[1].split()[:8])
     cpus = len(re.findall(r"^cpu\d", counters, re.MULTILINE))
+    # Time that a hypervisor gave to other guests (`steal`) counts both as waiting and as busy.
     return CpuUsage(
         sampled_at=time.monotonic(),
         cpu_count=cpus,

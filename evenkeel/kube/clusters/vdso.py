@@ -54,7 +54,8 @@ def patches(original: bytes, seconds: int) -> list[Patch]:
     if any(original[-2 * _FUNCTION_SIZE :]):
         raise ClusterError("can't skew a clock: the kernel's clock code (vDSO) has no room to patch; skip this fault")
     function = _CODE_PREFIX + struct.pack("<i", seconds) + _CODE_SUFFIX
-    # Two versions of the function differ only in the offset, so it does not matter where a thread is executing.
+    # Write the function into the padding at the end, and then the jump to it. The function has no `unsafe` range: an
+    # earlier version differs only in its seconds, so a thread may be running it during the write.
     return [
         Patch(len(original) - _FUNCTION_SIZE, function),
         Patch(entry, _jump(original, entry), range(entry + 1, entry + _JUMP_SIZE)),
@@ -79,21 +80,24 @@ def find_clock_gettime(image: bytes) -> int:
     Raises:
         ClusterError: The image has no such dynamic symbol.
     """
-    sections = struct.unpack_from("<Q", image, 0x28)[0]
-    count = struct.unpack_from("<H", image, 0x3C)[0]
+    section_headers_offset = struct.unpack_from("<Q", image, 0x28)[0]
+    section_count = struct.unpack_from("<H", image, 0x3C)[0]
 
     def section(number: int) -> tuple[int, ...]:
-        return struct.unpack_from("<IIQQQQIIQQ", image, sections + 64 * number)
+        return struct.unpack_from("<IIQQQQIIQQ", image, section_headers_offset + 64 * number)
 
-    for number in range(count):
+    for number in range(section_count):
         _, kind, _, _, offset, size, link, _, _, _ = section(number)
         if kind != _DYNSYM:
             continue
-        names = section(link)[4]
+        string_table_offset = section(link)[4]
         for entry_offset in range(offset, offset + size, 24):
-            name, _, _, _, value, _ = struct.unpack_from("<IBBHQQ", image, entry_offset)
-            if image[names + name : image.index(b"\0", names + name)] == _SYMBOL:
-                return int(value)
+            name_offset, _, _, _, symbol_address, _ = struct.unpack_from("<IBBHQQ", image, entry_offset)
+            if (
+                image[string_table_offset + name_offset : image.index(b"\0", string_table_offset + name_offset)]
+                == _SYMBOL
+            ):
+                return int(symbol_address)
     raise ClusterError(
         f"can't skew a clock: the kernel's clock code (vDSO) has no function {_SYMBOL.decode()} to patch; "
         "skip this fault"

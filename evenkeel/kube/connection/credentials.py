@@ -69,6 +69,9 @@ class Cache:
     def replace(self, old: Credentials) -> Credentials:
         """Return the successor of expired or rejected credentials, which may be equal to them.
 
+        Nothing is fetched if another thread has replaced `old` already, or if the retry delay has not passed. That
+        delay grows with each refresh until the server accepts the credentials.
+
         Raises:
             CredentialsError: The last attempt to obtain new ones failed.
         """
@@ -91,7 +94,7 @@ class Cache:
                 self._schedule()
 
     def record_success(self) -> None:
-        """Record that the server accepted the credentials."""
+        """Record that the server accepted the credentials, which resets the retry delay and ends an open outage."""
         self._attempts = 0
         if self.lapses and self.lapses[-1].end == math.inf:
             self.lapses[-1].end = time.monotonic()
@@ -111,12 +114,15 @@ class Cache:
 
     def _store(self, credentials: Credentials) -> None:
         self.latest = credentials
-        # If they are expired on arrival, our clock may be wrong. The server decides, rather than one fetch a request.
+        # If they are expired on arrival, our clock may be wrong. Use them for a few seconds and let the server decide,
+        # instead of fetching new ones for every request.
         now = time.time()
         self._valid_until = credentials.expires if credentials.expires > now else now + RETRY_DELAYS_S[-1]
         self._schedule()
 
     def _schedule(self) -> None:
-        # Plugins with a cache of their own return the same token until shortly before it expires: keep halving.
+        """Set the time from which `refresh_ahead` fetches new credentials."""
+        # A plugin with its own cache returns the same token until shortly before it expires. So try `REFRESH_AHEAD_S`
+        # before the expiry, and then whenever half of the remaining time has passed.
         now = time.time()
         self._ahead_at = max(now + 1.0, (now + self._valid_until) / 2, self._valid_until - REFRESH_AHEAD_S)

@@ -100,6 +100,7 @@ def run(plugin: Exec, server: Server, *, first: bool, detached: bool = False) ->
 
 
 def _environment(plugin: Exec, server: Server, interactive: bool) -> dict[str, str]:
+    """Return the plugin's environment. KUBERNETES_EXEC_INFO in it describes the cluster if the plugin asks for that."""
     spec: dict[str, Any] = {"interactive": interactive}
     if plugin.provide_cluster_info:
         cluster = msgspec.to_builtins(server)

@@ -62,6 +62,7 @@ class _Source:
             ) from None
 
     def _from_kubeconfig(self) -> Credentials:
+        """Return credentials without an exec plugin. Those from files expire soon, so that the files are read again."""
         user = self._user
         if user.token_file:
             self._read_token()
@@ -90,7 +91,9 @@ class _Source:
             certificate = pem(user.client_certificate, user.client_certificate_data)
             file = key_files.store(certificate + b"\n" + pem(user.client_key, user.client_key_data))
             if self._certificate_file not in (None, file):
-                Tls(cert_file=file, verify=False).context()  # the key may not have been replaced yet
+                # In a rotation, the new certificate may not match the key yet. This then raises, and the previous pair
+                # stays in use.
+                Tls(cert_file=file, verify=False).context()
             self._certificate_file = file
         except OSError:
             if not self._certificate_file:

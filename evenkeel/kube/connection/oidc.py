@@ -56,6 +56,7 @@ def _expiry(config: dict[str, str]) -> float:
 
 
 def _refresh(provider: AuthProvider) -> None:
+    """Update `provider.config` with fresh tokens, and save them in the kubeconfig if that is writable."""
     from kubernetes.config.kube_config import KubeConfigMerger
 
     # A refresh token may be valid only once, and kubectl or the watchdog may have used ours: start from the file.

@@ -129,6 +129,7 @@ def _socks(proxy: str, destination: tuple[str, int], timeout_s: float | None) ->
 
 
 def _http(proxy: str, destination: tuple[str, int], tls: Tls, timeout_s: float | None) -> socket.socket:
+    """Return a socket that is tunnelled to `destination` through an HTTP or HTTPS proxy, with CONNECT."""
     with ExitStack() as on_error:
         try:
             stream = on_error.enter_context(socket.create_connection(address(proxy), timeout_s))
@@ -141,7 +142,8 @@ def _http(proxy: str, destination: tuple[str, int], tls: Tls, timeout_s: float |
         on_error.pop_all()
     if not isinstance(stream, ssl.SSLSocket):
         return stream
-    # The ssl module can't run TLS over a TLS socket, so the caller gets a plain one.
+    # The ssl module can't run TLS over a TLS socket. So the caller gets one end of a plain socket pair, and a thread
+    # copies data between the other end and the proxy.
     inner, outer = socket.socketpair()
     threading.Thread(target=_relay, args=(stream, outer), name="https-proxy", daemon=True).start()
     return inner
@@ -180,9 +182,11 @@ def _request_tunnel(stream: socket.socket, proxy: str, destination: tuple[str, i
 
 
 def _relay(secured: ssl.SSLSocket, plain: socket.socket) -> None:
+    """Copy data between the proxy's TLS socket and the caller's plain one, until either side closes."""
     with plain, suppress(OSError):
         _copy_until_closed(secured, plain)
-        # As over TCP, the caller may still write after the other end has closed: a websocket acknowledges its end.
+        # Signal the end to the caller, but discard what it still writes instead of failing it: a websocket client
+        # replies to the server's close message.
         plain.setblocking(True)
         plain.shutdown(socket.SHUT_WR)
         while plain.recv(_CHUNK):

@@ -110,7 +110,10 @@ class HorizontalPodAutoscaler(Object):
 
 
 def _qualified(target: Reference) -> Reference:
-    """Add the API group to a kind that only has the name of a built-in one, because the controller looks for both."""
+    """Return the scale target, with the API group appended to its kind if it only looks like a built-in workload.
+
+    The autoscaler finds its target by group and kind, so a `Deployment` outside `apps` must not match a real one.
+    """
     group = target.api_version.rpartition("/")[0]
     if target.kind not in ("Deployment", "StatefulSet", "ReplicaSet") or group == "apps":
         return target

@@ -23,7 +23,7 @@ def check(profile: Profile, prometheus_url: str, grafana_url: str, cluster: Clie
     Prometheus must respond to a query. Grafana may be down, so only its settings are checked.
 
     Raises:
-        WatcherError: A setting is invalid, or Prometheus does not respond.
+        MonitoringConfigError: A setting is invalid, or Prometheus does not respond.
     """
     if prometheus_url:
         try:

@@ -39,7 +39,8 @@ def pod_pattern(name: str, kind: str) -> str:
 def count_ready(counters: Sequence[Series], interval_s: float, begin: float, end: float) -> tuple[Series, float]:
     """Return the number of Ready pods every `interval_s` from `begin` to `end`, and by how many seconds it may lag.
 
-    A pod is Ready while its counter of successful readiness probes rises.
+    A pod counts as Ready if its counter of successful readiness probes rose within the preceding window. The window,
+    which is also the lag, covers the failed probes that make a pod unready and the scrapes that show it.
     """
     rises = [[step.at for step in counter_increases(counter, begin)] for counter in counters]
     gaps = [later - earlier for pod_rises in rises for earlier, later in pairwise(pod_rises)]

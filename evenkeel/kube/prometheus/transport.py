@@ -131,7 +131,10 @@ def _is_loopback(url: str) -> bool:
 
 
 def _reject_own_credentials(config: MonitoringServer) -> None:
-    """The API server would take them as the caller's identity, and would not forward them."""
+    """Raise `ConfigError` if a server behind the API server's proxy has its own TLS settings or credentials.
+
+    The API server would take the credentials as the caller's identity, and would not forward them.
+    """
     fields = ("ca_file", "cert_file", "insecure_skip_verify", "bearer_token", "username")
     settings = [field for field in fields if getattr(config, field)]
     settings += [name for name in config.headers if name.lower().startswith(("authorization", "impersonate-"))]
@@ -188,6 +191,7 @@ def _add_headers(
 
 
 def _headers(config: MonitoringServer, default_token: str) -> dict[str, str]:
+    """Return the headers for a request, with secrets read afresh. `default_token` is used only without credentials."""
     headers = {name: _read(value) for name, value in config.headers.items()}
     if config.tenant:
         headers[TENANT_HEADER] = config.tenant

@@ -84,6 +84,7 @@ def _unknown(reason: str) -> ImageAnswer:
 
 
 def _check(image: str, session: requests.Session, config: DockerConfig, unreachable: set[str]) -> ImageAnswer:
+    """Return the answer for one image. A registry whose connection times out is added to `unreachable` and skipped."""
     reference = references.parse(image)
     if reference is None:
         return _unknown("it is no valid reference")
@@ -143,7 +144,9 @@ def _ask(reference: Reference, session: requests.Session, config: DockerConfig) 
 def _token(session: requests.Session, reference: Reference, challenge: str, login: str) -> str:
     """Return the Authorization header with a token for pulling, or an empty string.
 
-    The token goes to the registry, so it is not fetched from wherever that says: only from its own domain.
+    The registry's `challenge` names the token server, and the registry then receives the token. It could steal another
+    service's token that way, so the server must be in its own domain or in `TOKEN_SERVERS`. The user's `login` is sent
+    only to the registry's own host or to its entry in `TOKEN_SERVERS`.
     """
     fields = dict(re.findall(r'(\w{1,20})="([^"]*)"', challenge))
     realm = _REALM.fullmatch(fields.get("realm", ""))

@@ -79,7 +79,10 @@ def _encode(user: str, password: str) -> str:
 
 
 def _ask_helper(name: str, server: str) -> str:
-    """A helper is the user's own program and needs their environment. Its messages may hold secrets."""
+    """Return `USER:PASSWORD` in base64 from a Docker credential helper, or an empty string if that fails.
+
+    The helper is the user's own program, so it inherits their environment. Its errors may hold secrets and are dropped.
+    """
     program = None if "/" in name else programs.find(f"docker-credential-{name}")
     if program is None:
         return ""

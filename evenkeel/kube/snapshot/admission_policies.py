@@ -66,6 +66,7 @@ def _kyverno_rule(rule: dict[str, Any], policy: Object) -> Iterator[str]:
                 "*"
             ]
             namespaces = unstructured.texts(resource_filter, "resources.namespaces") or ["*"]
+            # Unlike a ClusterPolicy, a Policy applies only to its own namespace.
             if policy.kind == "Policy":
                 namespaces = [policy.namespace or "*"]
             yield from (f"{addition}/{kind}/{namespace}" for kind in kinds for namespace in namespaces)

@@ -50,7 +50,9 @@ def weekly_peaks(snapshot: Snapshot, connect: Callable[[], Prometheus | None]) -
 
 
 def _peaks(prometheus: Prometheus, namespace: str) -> list[Usage]:
-    # Two jobs may scrape the same container, and one server may hold several clusters.
+    """Return the week's peak millicores of each container of each workload in the namespace, summed over its pods."""
+    # Use `max`, because two jobs may scrape the same container. Keep `cluster`, so that the sum does not add up several
+    # clusters that share one server.
     rates = f"max by (cluster, pod, container) (rate({_selector(namespace)}[5m]))"
     for kind, suffix in _POD_SUFFIXES.items():
         rates = f'label_replace({rates}, "workload", "{kind} {namespace}/$1", "pod", "(.+){suffix}")'

@@ -71,6 +71,8 @@ def field_line(file: str, start_line: int, path: str, reference: str = "") -> in
     """
     lines, indexed_paths = _cached_index(file, start_line)
     current = indexed_paths.get(f"({reference})", "")
+    # Each segment of the path is either an `[entry]`, which is a list entry or a key of a map, or a `field`. Paths
+    # shorten the names of affinity fields to `required` and `preferred`, so the long name is tried too.
     for entry, field in _PATH_SEGMENT.findall(path.split(" ")[0]):
         candidates = (
             (f"{current}[{entry}]", _join_path(current, entry))
@@ -107,6 +109,7 @@ def _build_index(file: str, start_line: int) -> FieldIndex:
             while loader.check_node():
                 node = loader.get_node()
                 if node.start_mark.line + first_line == start_line:
+                    # Nested YAML aliases (`*name`) could make the walk below take exponential time.
                     if "*" in text:
                         bounded_yaml.check_aliases(node)
                     index = FieldIndex({}, dict(_list_items(node)))
@@ -120,7 +123,11 @@ def _build_index(file: str, start_line: int) -> FieldIndex:
 
 
 def _text_at(file: str, line: int) -> tuple[str, int]:
-    """Return the document that contains a line, or the item of a dump's List that starts there, and its first line."""
+    """Return the text to parse for the object that starts at `line`, and the number of that text's first line.
+
+    If the object is an item of a List, as `kubectl get` prints it, only that item is cut out, so that it can be parsed
+    alone. Otherwise the text is the whole document that contains the line.
+    """
     starts, texts = _documents(file)
     position = bisect_right(starts, line) - 1
     text = texts[position]
@@ -128,10 +135,10 @@ def _text_at(file: str, line: int) -> tuple[str, int]:
     if offset < 2 and not text.startswith("["):  # fast path: no item starts so early
         return text, starts[position]
     lines = _lines(text)
-    if lines[offset].startswith("- "):
+    if lines[offset].startswith("- "):  # a YAML item, which ends before the next unindented line
         end = next((index for index in range(offset + 1, len(lines)) if lines[index][:1].strip()), len(lines))
         return "\n".join([f" {lines[offset][1:]}", *lines[offset + 1 : end]]), line
-    if lines[offset].strip() == "{":
+    if lines[offset].strip() == "{":  # a JSON item, which ends at the brace with the same indentation
         closing = lines[offset].replace("{", "}")
         end = next((index for index in range(offset, len(lines)) if lines[index].startswith(closing)), offset)
         return "\n".join([*lines[offset:end], closing]), line
@@ -179,7 +186,7 @@ def _scalars(node: Any) -> dict[str, str]:
 
 
 def _list_items(node: Any) -> Iterator[tuple[str, str]]:
-    """Yield the reference and the path of each item of a List."""
+    """Yield `(Kind name)` and `(Kind namespace/name)` for each item of a List, both with the item's path."""
     pairs = node.value if isinstance(node, yaml.MappingNode) else ()
     fields = {key.value: value for key, value in pairs if isinstance(key, yaml.ScalarNode)}
     items = fields.get("items")

@@ -34,7 +34,11 @@ def remove_patches(objects: dict[type[Object], list[Object]]) -> list[Problem]:
 
 
 def _may_be_completed(file: Path, absent: list[str], kustomization: Path) -> bool:
-    """Return whether Kustomize may add the `absent` fields. In a file that it lists as a resource, few are likely."""
+    """Return whether Kustomize may add the `absent` fields to an object in `file`.
+
+    A file that the kustomization does not list under `resources` may be a patch, which can lack any field. For a listed
+    file, one of the absent fields must be a selector, containers or an image, which overlays often set.
+    """
     resources: list[str] = []
     with suppress(OSError):
         text = (bounded_file.read_regular_file(kustomization, MIB) or b"").decode(errors="replace")

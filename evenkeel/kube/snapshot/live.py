@@ -89,7 +89,8 @@ def read(
     """Read a snapshot of all kinds, or only of `kinds`, in which case the others are marked unreadable.
 
     A kind that can't be listed is marked with the reason and does not affect the others. If `evidence` is false,
-    controls get no evidence, as on manifests. If `facts` has a "namespace", namespaced kinds are listed only there.
+    controls can't fetch facts that no API object holds, such as etcd's status. `facts` describes the cluster. If it has
+    a "namespace", namespaced kinds are listed only there.
     """
     listable = [kind for kind in ALL_KINDS if not kind.manifests_only]
     wanted = [kind for kind in listable if kinds is None or kind.model in kinds]
@@ -149,7 +150,11 @@ def _served_versions(client: Client) -> dict[str, list[str]] | None:
 def list_kind(
     client: Client, kind: Kind, groups: dict[str, list[str]] | None, total_limiter: ReadLimiter, namespace: str = ""
 ) -> Listing:
-    """List one kind in its first served version. `total_limiter` counts what has been read of all kinds."""
+    """List one kind in its first served version. A failure is returned in `Listing.unreadable`, not raised.
+
+    `groups` has the served versions of each API group. If it is None, all of the kind's versions are tried.
+    `total_limiter` counts what has been read of all kinds.
+    """
     try:
         versions = kind.versions
         if kind.group and groups is not None:
@@ -185,7 +190,7 @@ def _list_version(client: Client, kind: Kind, version: str, limiter: ReadLimiter
     restarts = 0
     short_pages = 0
     token = ""
-    limiter.add()
+    limiter.add()  # raises before the first request if other kinds have used up a limit
     while True:
         query: dict[str, str | int] = {"limit": raw.PAGE_SIZE}
         if token:

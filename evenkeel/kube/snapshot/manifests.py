@@ -58,6 +58,7 @@ class Reader:
         """
         try:
             content = bounded_file.read_regular_file(path, self._remaining_bytes, root)
+            # None means that the file is larger than the remaining bytes. Counting one byte more raises the error.
             self._count_bytes(self._remaining_bytes + 1 if content is None else len(content))
             return (content or b"").decode().replace("\r\n", "\n")
         except (OSError, UnicodeDecodeError) as error:
@@ -116,7 +117,11 @@ class Reader:
                 self.problems.append(Problem(file=name, line=line, message="nested too deeply to be read"))
 
     def add_document(self, raw: Any, file: str, line: int) -> None:
-        """Add one object, or the items of a List. Other documents, such as Helm values, are ignored."""
+        """Add one object, or the items of a List. Other documents, such as Helm values, are ignored.
+
+        Whatever the API server would reject in an object is stored in its `errors`. An object that can't be decoded, or
+        that kubectl would not apply, is recorded in `problems` instead.
+        """
         api_version = unstructured.get_nested(raw, "apiVersion")
         kind_name = unstructured.get_nested(raw, "kind")
         if not (isinstance(api_version, str) and api_version and isinstance(kind_name, str) and kind_name):
@@ -140,7 +145,8 @@ class Reader:
         kind = by_api(api_version, kind_name)
         try:
             if kind is None:
-                # Only the metadata of an unknown kind is kept, so annotations record what its spec means.
+                # Only the metadata of an unknown kind is kept. The `mark_` functions therefore save in annotations
+                # whether its spec scales a workload, runs pods, or is a policy that adds spread rules or budgets.
                 other = msgspec.convert(raw, Object)
                 decode.drop_internal_fields(other)
                 other.file, other.line = file, line
@@ -190,7 +196,8 @@ def yaml_problem(error: yaml.YAMLError, file: str, text: str, first: int) -> Pro
 def read(paths: Iterable[str | Path], stdin: TextIO | None = None, root: Path | None = None) -> Snapshot:
     """Read a snapshot from files and directories. The path `-` means standard input.
 
-    `root` is that of their repository, within which links are followed.
+    `root` is the root of their repository, within which symbolic links are followed. Large inputs are parsed in worker
+    processes. Kustomize patches are recorded as problems, not as objects.
 
     Raises:
         OSError: A path does not exist, or is neither a file nor a directory.
@@ -225,7 +232,10 @@ def check_length(texts: Iterable[str]) -> None:
 
 
 def snapshot(reader: Reader) -> Snapshot:
-    """Return a snapshot of what the reader has collected."""
+    """Return a snapshot of what the reader has collected.
+
+    Autoscalers and disruption budgets that the API server would reject keep only their metadata and errors.
+    """
     reader.other_objects += rejected_objects.withhold(reader.objects)
     return Snapshot(reader.objects, source="manifests", problems=reader.problems, other_objects=reader.other_objects)
 

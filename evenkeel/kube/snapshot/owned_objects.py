@@ -43,13 +43,14 @@ def without_owned(objects: Objects) -> Objects:
 
 
 def _adopts(workload: Object, orphan: Object) -> bool:
+    """Return whether the workload's controller would adopt this Pod or ReplicaSet, which has no controller."""
     if isinstance(orphan, ReplicaSet):
         labels = orphan.labels or orphan.spec.template.metadata.labels or {}
         return isinstance(workload, Deployment) and _selects(workload, labels)
     if isinstance(workload, Deployment) and POD_TEMPLATE_HASH not in orphan.labels:
         return False  # its ReplicaSets also select by that label
     if isinstance(workload, StatefulSet) and orphan.name.rpartition("-")[0] != workload.name:
-        return False
+        return False  # a StatefulSet adopts only pods named <its name>-<ordinal>
     return _selects(workload, orphan.labels)
 
 

@@ -204,6 +204,8 @@ def _redactor_for(field_type: Any) -> Redactor | None:
 
 
 def _struct_redactor(redactors: dict[str, Redactor]) -> Redactor:
+    """Return a redactor that applies `redactors`, by field name, to a struct that was converted to a dict."""
+
     def redact(redaction: Redaction, value: dict[str, Any]) -> dict[str, Any]:
         if _named_like_a_credential(value):
             return {**value, "value": CREDENTIAL_PLACEHOLDER}
@@ -223,6 +225,11 @@ def _redact_mapping(redaction: Redaction, value: dict[str, Any]) -> dict[str, An
 
 
 def _redact_untyped(redaction: Redaction, value: Any) -> Any:
+    """Redact every string in nested data, such as the spec of a custom resource.
+
+    A field that holds a name, such as `secretName`, is kept. A value whose key or variable is named like a credential
+    is replaced as a whole. Other strings are redacted word by word.
+    """
     if isinstance(value, str):
         return redaction.text(value)
     if isinstance(value, list):

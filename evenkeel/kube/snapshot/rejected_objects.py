@@ -30,9 +30,10 @@ def _without_content(obj: Object) -> Object:
 
 
 def doubt(snapshot: Snapshot, objects: Iterable[Object]) -> str:
-    """Return which rejected manifest makes it doubtful that these objects behave as modelled, or an empty string.
+    """Return a message if a rejected manifest makes predictions about these objects uncertain, or an empty string.
 
-    That is one of them, or a withheld object of their namespace: a cluster may still have its earlier version.
+    The rejected manifest is one of the objects, or an autoscaler or disruption budget in their namespace. A cluster may
+    still run an earlier version of it, which is unknown here. The result is always empty for a live cluster.
     """
     withheld = snapshot.derive(_withheld_by_namespace)
     for obj in () if snapshot.live else objects:

@@ -21,7 +21,7 @@ def readable_kinds() -> list[Kind]:
 
 def render() -> str:
     """Return the manifests as YAML, with one rule per API group that lists each resource by name."""
-    import jinja2  # slow to import, and audits need only `ALLOWED_BY`
+    import jinja2  # slow to import, and audits need only `EVIDENCE_ROLE_HINT`
 
     groups: dict[str, set[str]] = defaultdict(set)
     for kind in readable_kinds():

@@ -74,7 +74,8 @@ def save(
     """Write a snapshot and the named evidence to `path`, and return the file's size in bytes.
 
     Secrets have no data in any snapshot. Free text is redacted, except for the `known` words and the names of objects
-    and metrics (see `redaction`). That hides addresses too, so pass the `dependencies` that were detected in them.
+    and metrics (see `redaction`). That also hides the addresses from which calls between services are detected, so pass
+    the detected `dependencies` to save them too.
     """
     recorded = {name: _record_evidence(snapshot, name) for name in evidence}
     all_objects = [obj for of_kind in snapshot.objects.values() for obj in of_kind]
@@ -156,7 +157,7 @@ def load(path: Path) -> Snapshot:
     with gc_pause.paused():
         for name, documents in saved.objects.items():
             kind = by_key(name)
-            if kind is not None:  # a kind of a newer version: no control of this one reads it
+            if kind is not None:  # skip kinds that only a newer Evenkeel knows, because no control here reads them
                 objects[kind.model] = decode.decode_each(kind, documents, problems.append)
     unreadable = {kind.model: reason for name, reason in saved.unreadable.items() if (kind := by_key(name)) is not None}
     return Snapshot(

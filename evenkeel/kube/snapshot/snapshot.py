@@ -1,4 +1,9 @@
-"""The snapshot: typed objects by kind, a record of what could not be read, and cached indexes."""
+"""The snapshot: typed objects by kind, a record of what could not be read, and cached indexes.
+
+A snapshot also tracks which kinds the current control (an audit check) has read, so that its verdict is `unknown` if
+one of them is incomplete. `_read_mask` has one bit for each such kind. A cache entry is the tuple (result, mask of the
+kinds that were read to compute it, arguments).
+"""
 
 from __future__ import annotations
 
@@ -218,6 +223,7 @@ class Snapshot:
         Raises:
             Unreadable: The kind could not be listed, or the namespace was not read.
         """
+        # `self.namespace` is set if only that namespace was read. For one that was not read, the call below raises.
         if namespace != self.namespace and (self.namespace or not self.has_namespace(namespace)):
             self.require_cluster()
         return cast("Sequence[T]", self.derive(_by_namespace, model).get(namespace, ()))
@@ -236,6 +242,7 @@ class Snapshot:
         return entry[0]
 
     def _compute(self, build: Callable[..., V], key: object, *arguments: object) -> CacheEntry[V]:
+        """Call `build`, and cache its result under `key` with the kinds that this call alone has read."""
         outer_reads = self._read_mask
         self._read_mask = 0
         try:

@@ -45,7 +45,7 @@ def mark_if_it_runs_pods(obj: Object, spec: Any) -> None:
     group = obj.api_version.rpartition("/")[0]
     if "." not in group or _CONFIGURATION_GROUPS.search(group) or RUNS_PODS_ANNOTATION in obj.annotations:
         return
-    if not obj.name and spec is None:  # the settings of a tool, such as a Cluster of kind
+    if not obj.name and spec is None:  # a tool's configuration file, such as the `Cluster` file of the tool kind
         return
     has_size = isinstance(spec, dict) and not _TOP_LEVEL_POD_FIELDS.isdisjoint(spec)
     if _KINDS_WITH_PODS.fullmatch(obj.kind) or (
@@ -60,6 +60,7 @@ def runs_pods(obj: Object) -> bool:
 
 
 def _has_pod_field(value: Any, depth: int) -> bool:
+    """Return whether a field within `depth` levels suggests pods, such as `replicas` or `resources.requests`."""
     if isinstance(value, list):
         return depth > 0 and any(_has_pod_field(item, depth - 1) for item in value)
     if not isinstance(value, dict) or not depth:

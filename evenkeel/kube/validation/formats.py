@@ -99,7 +99,7 @@ def not_empty(value: str) -> str:
 
 
 def rule_host(value: str) -> str:
-    """Check the host of an Ingress rule."""
+    """Check the host of an Ingress rule. A valid IP address, for which `ip_address` returns no error, is refused."""
     return "must be a name, not an IP address" if not ip_address(value) else host(value)
 
 
@@ -216,6 +216,10 @@ def schedule(value: str) -> str:
 
 
 def _is_cron_range(entry: str, low: int, high: int, names: str) -> bool:
+    """Return whether an entry such as `*/5`, `3` or `mon-fri` is in ascending order between `low` and `high`.
+
+    `names` has the words that may stand for the numbers from `low` upwards.
+    """
     if not (match := _CRON_RANGE.fullmatch(entry)):
         return False
     named = {name: number for number, name in enumerate(names.split(), low)}

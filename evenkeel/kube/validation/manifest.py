@@ -1,4 +1,8 @@
-"""Validates one manifest, in a single pass that decodes each value as the API server does and then checks it."""
+"""Validates one manifest, in a single pass that decodes each value as the API server does and then checks it.
+
+A `Place` locates a value as the tuple (its parent's place, its key or index, its parent's schema type). An error is
+`incomplete` if adding fields would fix it. A placeholder is an encrypted value, or a string with a `${variable}`.
+"""
 
 from __future__ import annotations
 
@@ -117,7 +121,9 @@ class _Walk:
         has_variable = self._unknown_values != variables_before
         if definition.rule is not None and not has_variable:
             errors = definition.rule(decoded)
-            if has_unknown_field:  # it may be a newer alternative to the fields of which the object needs one
+            if has_unknown_field:
+                # Drop the error "needs exactly one of …" for an object that has none of them. The unknown field may be
+                # another alternative that a newer Kubernetes has added.
                 errors = (error for error in errors if error.path or not error.incomplete)
             self.report(place, errors)
         return decoded
@@ -173,6 +179,7 @@ class _Walk:
         self.report(place, [FieldError("", message, value if quotable or is_placeholder(value) else None)])
 
     def _unknown_field(self, key: str, place: Place) -> None:
+        """Report a field that the schema lacks. The error is certain only for a patch directive or a likely mistake."""
         if key.startswith("$") and not is_placeholder(key):
             self.report(place, [FieldError("", "is only allowed in a patch", incomplete=True)])
         elif len(self.certain) < MAX_ERRORS:
@@ -181,7 +188,7 @@ class _Walk:
             self.report(place, [FieldError("", message, certain=bool(correction))])
 
     def report(self, place: Place, errors: Iterable[FieldError]) -> None:
-        """Record errors whose paths start at `place`."""
+        """Record errors whose paths start at `place`. An error about a placeholder is recorded as uncertain."""
         for error in errors:
             path = ".".join(filter(None, (_path(place), error.path)))
             if is_placeholder(error.value):

@@ -1,5 +1,9 @@
 """The API server's rules that relate several fields of workloads and other objects, by the type's name in schema.json.
 
+A rule gets one decoded mapping of a manifest (a `Part`), and yields errors whose paths start there. An error is
+`incomplete` if adding fields would fix it, and not `certain` if some clusters accept the field. The checks in `formats`
+return an error message, so a true result means that the value is invalid.
+
 Source: the packages pkg/apis/*/validation of Kubernetes, and the defaults in pkg/apis/*/v*/defaults.go.
 """
 
@@ -55,6 +59,7 @@ def metadata_errors(manifest: Part, *, namespaced: bool) -> Errors:
         yield from checked("metadata.name", name, check_name)
     # The API server checks the prefix of a ReplicationController only as part of the generated name.
     if (prefix := metadata.get("generateName")) and not (name and manifest["kind"] == "ReplicationController"):
+        # The prefix may end in a dash, so it is checked as a name would be generated: shortened and with a suffix.
         yield from checked("metadata.generateName", prefix, lambda _: check_name(f"{prefix[:47]}x"))
     if not name and not prefix and manifest["kind"] != "LimitRange":  # which is given a random name
         yield missing("metadata.name")
@@ -83,6 +88,10 @@ def selector_errors(selector: LabelSelector | None, labels: Mapping[str, str]) -
 
 
 def _long_running(spec: Part, claims: Collection[str] | None = None) -> Errors:
+    """Yield the errors in the spec of a workload whose pods keep running, unlike those of a Job.
+
+    `claims` has the names of a StatefulSet's volume claim templates, and is None for other kinds.
+    """
     template = spec.get("template", EMPTY)
     pod = template.get("spec", EMPTY)
     if "selector" in spec:
@@ -245,7 +254,8 @@ def _quota(spec: Part) -> Errors:
 
 
 def _limit_range(item: Part) -> Errors:
-    if "/" not in item.get("type", "/"):
+    """Yield the errors in one item of a LimitRange, which needs min <= defaultRequest <= default <= max."""
+    if "/" not in item.get("type", "/"):  # skip a custom type, such as example.com/name, and an absent one
         yield from checked("type", item["type"], formats.one_of("Container", "Pod", "PersistentVolumeClaim"))
     if item.get("type") == "Pod" and (item.get("default") or item.get("defaultRequest")):
         yield FieldError("type", "may not be Pod if there are defaults")
@@ -350,6 +360,7 @@ def _policy_peer(peer: Part) -> Errors:
 
 
 def _ip_block(block: Part) -> Errors:
+    """If `cidr` is valid, yield an error for each valid `except` range that is not strictly within it."""
     if not formats.cidr(block.get("cidr", "")):
         network = ipaddress.ip_network(block["cidr"].strip(), strict=False)
         for index, text in enumerate(block.get("except", ())):

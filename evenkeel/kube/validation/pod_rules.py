@@ -1,5 +1,9 @@
 """The API server's rules that relate several fields of a pod, by the type's name in schema.json.
 
+A rule gets one decoded mapping of a manifest (a `Part`), and yields errors whose paths start there. An error is
+`incomplete` if adding fields would fix it, and not `certain` if some clusters accept the field. The checks in `formats`
+return an error message, so a true result means that the value is invalid.
+
 Source: pkg/apis/core/validation of Kubernetes.
 """
 
@@ -68,7 +72,7 @@ def _pod_spec(spec: Part) -> Errors:
             yield from _sleeps(container["lifecycle"], path, spec)
         is_init, policy = path.startswith("init"), container.get("restartPolicy")
         if policy is not None and (problem := _restart_policy(policy)):
-            # Kubernetes 1.34 drops the field from any other container.
+            # The error is certain only for an init container: Kubernetes 1.34 drops the field from the others.
             yield FieldError(f"{path}.restartPolicy", problem, policy, certain=is_init)
         if is_init and policy != "Always":
             for field in container.keys() & {*_PROBES, "lifecycle"}:
@@ -102,6 +106,7 @@ def _pod_resources(spec: Part) -> Errors:
 
 
 def _isolation(spec: Part) -> Errors:
+    """Yield the errors in the security contexts of the pod and its containers that depend on `os` or `hostUsers`."""
     is_windows = spec.get("os", EMPTY).get("name") == "windows"
     for path, owner in (("", spec), *((f"{path}.", container) for path, container in _containers(spec))):
         context = owner.get("securityContext", EMPTY)
@@ -201,13 +206,16 @@ def _variable(variable: Part) -> Errors:
 
 
 def _variable_source(source: Part) -> Errors:
-    if source.keys() != {"fileKeyRef"}:  # which is dropped unless its feature gate is on, and so is no second source
+    # fileKeyRef alone is valid. Beside another source it is no conflict, because the API server drops it unless its
+    # feature gate is on.
+    if source.keys() != {"fileKeyRef"}:
         yield from exactly_one(source, "fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef")
     if (path := source.get("fieldRef", EMPTY).get("fieldPath")) in ("metadata.labels", "metadata.annotations"):
         yield FieldError("fieldRef.fieldPath", f"must name one entry, as in {path}['key']", path)
 
 
 def _resource_field(selector: Part) -> Errors:
+    """Yield an error if the downward API's divisor is above 1 for CPU, or a fraction for another resource."""
     divisor = quantity(selector.get("divisor", 0))
     if divisor > 1 if selector.get("resource", "").endswith(".cpu") else 0 < divisor < 1:
         yield FieldError("divisor", "is not a unit of this resource", selector["divisor"])
@@ -268,7 +276,10 @@ def _node_selector_term(term: Part) -> Errors:
 
 
 def _node_selector(selector: Part) -> Errors:
-    """Yield the values that are no labels. They are accepted in preferred terms, which are not part of a selector."""
+    """Yield an error for each value in a required node selector that is not a valid label value.
+
+    The API server accepts such values in preferred terms, so the rule for a single term can't check them.
+    """
     for number, term in enumerate(selector.get("nodeSelectorTerms", ())):
         for position, expression in enumerate(term.get("matchExpressions", ())):
             for index, value in enumerate(expression.get("values", ())):

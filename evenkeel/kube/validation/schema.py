@@ -93,6 +93,11 @@ def object_type(name: str, validated: bool) -> ObjectType:
 def _shape(
     spelling: str, validated: bool, check: Check | None = None, key_check: Check | None = None, *, in_list: bool = False
 ) -> Shape:
+    """Return the shape for a field's type as schema.json spells it, such as `[]core.Container`.
+
+    `check` applies to a scalar, or to each scalar in a list or map, and `key_check` to the keys of a map. Unless the
+    field is `validated`, an enum accepts any string.
+    """
     if spelling == "any":
         return ANYTHING
     if spelling.startswith("[]"):

@@ -42,6 +42,7 @@ def is_untyped_object(raw: Any) -> bool:
     version, kind = (value if isinstance(value := raw.get(key), str) else "" for key in ("apiVersion", "kind"))
     if version and kind:
         return False
+    # At most one of the two is set. It must name a built-in type, unless the document has a pod template.
     has_pods = bool(version or kind) and bool(get_nested(raw, "spec.template.spec.containers"))
     return has_pods or version in _kinds_by_version() or bool(_versions_of(kind))
 

@@ -106,8 +106,8 @@ class Apt:
     def plan(self, packages: Sequence[str]) -> dict[str, str]:
         """Return the versions of the packages that must be added to install `packages`, by name.
 
-        Conflicting packages, such as Docker's containerd.io, are hidden from the private status: nothing is really
-        installed.
+        If apt would remove a conflicting package, such as Docker's containerd.io, that package is deleted from the
+        private copy of dpkg's status and apt is asked again. The conflict is harmless, because nothing is installed.
 
         Raises:
             ArtifactError: The conflicts cannot be resolved.

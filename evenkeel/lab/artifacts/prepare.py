@@ -43,6 +43,9 @@ class ImageOrigin(msgspec.Struct, frozen=True):
 def prepare(progress: Progress) -> Artifacts:
     """Download or build whatever the lab needs and the cache lacks, and return the paths of all artifacts.
 
+    An earlier, complete preparation is reused. Otherwise the images are pulled, or if that fails, assembled from
+    binaries.
+
     Each step is reported to `progress`. Several processes may call this at once.
 
     Raises:
@@ -90,6 +93,7 @@ def _prepared_origin() -> ImageOrigin | None:
 
 
 def _prepare_from(origin: ImageOrigin, progress: Progress) -> Artifacts:
+    """Fill the cache with the missing packages, binaries and template: the containerd root that has all images."""
     if binaries.missing(origin.required_binaries):
         requirements.check_free_disk(cache_root(), requirements.DISK_BYTES_TO_BUILD)
     elif not origin.template.is_dir():
@@ -108,7 +112,8 @@ def _prepare_from(origin: ImageOrigin, progress: Progress) -> Artifacts:
 def _verified_artifacts(origin: ImageOrigin, binaries_dir: Path, progress: Progress) -> Artifacts:
     """Return the artifacts after checking that every program runs. Packages are unpacked again if the host changed."""
     unpacked = debian.ensure_unpacked(progress)
-    # Only a change of the host's own packages can break what once ran.
+    # The unpacked programs use the host's libraries, so they are checked again only if the host's packages have
+    # changed. The marker holds the modification time of dpkg's status at the last successful check.
     dpkg_mtime = str(_DPKG_STATUS.stat().st_mtime_ns)
     marker = unpacked / ".verified"
     kubernetes = versions.PACKAGED_KUBERNETES if origin.from_conda_forge else versions.KUBERNETES
@@ -128,7 +133,7 @@ def _verified_artifacts(origin: ImageOrigin, binaries_dir: Path, progress: Progr
         if not marker.exists() or marker.read_text() != dpkg_mtime:
             programs.verify(artifacts.programs, artifacts.environment())
     except ArtifactError as error:
-        if not marker.exists():
+        if not marker.exists():  # these packages have never worked, so unpacking them again would not help
             raise
         progress(f"{error}; unpacking the packages again")
         shutil.rmtree(unpacked)

@@ -152,7 +152,7 @@ def _wait_until_ready(daemon: ContainerdClient, process: subprocess.Popen[bytes]
 
 
 def build(target: Path, source: Sequence[Recipe | str], artifacts: Artifacts, progress: Progress) -> None:
-    """Fill `building` with the images: assembled from recipes, or pulled when they are references."""
+    """Fill `target` with the images: assembled from recipes, or pulled when they are references."""
     with private_containerd(target, artifacts) as daemon:
         for number, image in enumerate(source, 1):
             if isinstance(image, str):

@@ -27,12 +27,12 @@ def hierarchies() -> list[Path]:
     """Return the mount points of the cgroup hierarchies that a node's processes must join."""
     if is_v2():
         return [MOUNT]
-    # `is_v2` beside version 1 trees carries no controllers; runc leaves it alone, and so do we.
+    # Only v1 hierarchies have a `tasks` file. The v2 one of a hybrid setup has no controllers, and runc skips it too.
     return sorted(d for d in MOUNT.iterdir() if d.is_dir() and not d.is_symlink() and (d / "tasks").exists())
 
 
 def all_hierarchies() -> list[Path]:
-    """Return the mount points that may contain cgroups of the lab, including the `is_v2` one of a hybrid setup."""
+    """Return the mount points that may contain cgroups of the lab, including the v2 one of a hybrid setup."""
     if is_v2():
         return [MOUNT]
     return sorted(d for d in MOUNT.iterdir() if not d.is_symlink() and (d / "cgroup.procs").exists())
@@ -74,8 +74,8 @@ def _set_cpu_weight(lab: Path, node: str, weight: int) -> None:
 def _enable_controllers(group: Path) -> None:
     """Enable this cgroup's controllers for its children (cgroup v2), skipping those that cannot be enabled."""
     control = group / "cgroup.subtree_control"
-    missing = set((group / "cgroup.controllers").read_text().split()) & set(_V2_CONTROLLERS)
-    for controller in missing - set(control.read_text().split()):
+    wanted = set((group / "cgroup.controllers").read_text().split()) & set(_V2_CONTROLLERS)
+    for controller in wanted - set(control.read_text().split()):
         try:
             control.write_text(f"+{controller}")
         except OSError:

@@ -55,8 +55,8 @@ class Process(msgspec.Struct, frozen=True):
 def wait_for_exit(processes: Iterable[Process], timeout_s: float) -> list[Process]:
     """Wait until the processes have exited, and return those that have not after `timeout_s` seconds.
 
-    Children of this process must also have been reaped. Otherwise they would stay as zombies, and one whose main thread
-    alone has exited would count as gone.
+    A child of this process counts as exited only once it has been reaped. Until then /proc shows it as a zombie (start
+    time 0), but it does so too if only the main thread has exited and other threads still run.
     """
     remaining = list(processes)
     for _ in attempts(timeout_s, every_s=0.01):

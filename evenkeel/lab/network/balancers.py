@@ -33,7 +33,8 @@ def start(spec: LabSpec, balancer: Machine) -> None:
     """Power the load balancer on and start HAProxy and keepalived, unless they are running."""
     environment = {
         **spec.artifacts.environment(),
-        # Each health check is a handshake. With a curve that the machine may prefer, one cost 20 times as much.
+        # Ignore the host's OpenSSL settings. They may prefer a curve that makes the TLS handshake of each health check
+        # 20 times as expensive.
         "OPENSSL_CONF": os.devnull,
         "SERVICES": str(balancer.root / "services"),
     }
@@ -52,7 +53,7 @@ def kill_proxy(spec: LabSpec, balancer: Machine) -> None:
     boot = power.current_boot(balancer.root)
     if boot is None:
         raise ClusterError(f"load balancer {balancer.name} is off; power it on first")
-    for verb in ("once", "kill"):
+    for verb in ("once", "kill"):  # `sv once` tells runit not to restart the service
         power.control_service(spec.artifacts, boot, verb, _service_path(balancer, "haproxy"))
 
 

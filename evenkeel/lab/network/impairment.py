@@ -111,7 +111,7 @@ class Link:
         """Remove the impairment, if there is one."""
         if self._qdiscs():
             self._tc_at_both_ends("delete")
-        if fabric.has_device(self._outer):
+        if fabric.has_device(self._outer):  # a simulator is inserted, so put the node's own port back on the bridge
             fabric.batch(f"link set {self._outer} nomaster", f"link set {self._port} master {fabric.BRIDGE}")
         self.clean_up_host()
 
@@ -148,7 +148,11 @@ class Link:
         return run_on_host(["nsenter", f"--net={namespace}", "--", "tc", *arguments])
 
     def _insert_simulator(self, netem: Netem) -> None:
-        """Insert the link simulator between the node's link and the bridge, invisibly to the node."""
+        """Insert the link simulator between the node's link and the bridge, invisibly to the node.
+
+        A new veth pair (`_inner` and `_outer`) is created, and `_outer` replaces the node's port on the bridge. The
+        simulator copies frames between the node's port and `_inner`.
+        """
         fabric.batch(
             f"link add name {self._inner} type veth peer name {self._outer}",
             f"link set {self._inner} up",

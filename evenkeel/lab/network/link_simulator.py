@@ -105,6 +105,7 @@ def corrupt_frame(frame: bytes, rng: random.Random) -> bytes | None:
     if flags & NEEDS_CHECKSUM:
         if gso_type:
             return None
+        # The sender left the checksum to be computed later. Compute it before the flip, or it would match the damage.
         struct.pack_into("!H", data, start + offset, checksum(data[start:]))
     if len(data) <= ETHERNET_HEADER_BYTES:
         return None

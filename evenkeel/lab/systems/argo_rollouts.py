@@ -25,6 +25,7 @@ def _manifest_path() -> Path:
 
 
 def _copy_manifest(recipe: Recipe, artifacts: Artifacts, progress: Progress) -> Recipe:
+    """Copy the upstream manifest into the cache as a side effect of building the image. The recipe is not changed."""
     source = gotools.toolchain(progress).source(PRODUCT, _MODULE)
     shutil.copyfile(source / "manifests" / "install.yaml", _manifest_path())
     return recipe

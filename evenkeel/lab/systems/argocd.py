@@ -83,7 +83,8 @@ def _adapt_to_lab(item: dict[str, Any]) -> dict[str, Any]:
     pod = item["spec"]["template"]["spec"] if item["kind"] in ("Deployment", "StatefulSet") else {}
     for container in [*pod.get("initContainers", ()), *pod.get("containers", ())]:
         container["imagePullPolicy"] = "IfNotPresent"
-        if "/redis:" in container["image"] or container.get("command") == ["sh"]:  # the lab's HAProxy has no shell
+        # The lab's HAProxy image has no shell, so a container that runs `sh` gets the Redis image instead.
+        if "/redis:" in container["image"] or container.get("command") == ["sh"]:
             container["image"] = redis.IMAGE.reference
         elif "/haproxy:" in container["image"]:
             container["image"] = haproxy.REFERENCE

@@ -29,7 +29,7 @@ def _manifest_path() -> Path:
 
 
 def _as_upstream(base: Recipe, artifacts: Artifacts, progress: Progress) -> Recipe:
-    """Name the binary by its architecture too, as the operator requires, and copy the upstream manifest next to it."""
+    """Link the binary under the name with its architecture that the operator needs, and cache the upstream manifest."""
     source = gotools.toolchain(progress).source(PRODUCT, _MODULE)
     shutil.copyfile(source / "releases" / f"cnpg-{VERSION}.yaml", _manifest_path())
     return msgspec.structs.replace(base, links={f"/operator/manager_{architecture()}": "/manager"})

@@ -92,6 +92,7 @@ def remove(lab: Lab, system: Component) -> None:
     for delete_arguments in filter(None, (generated, system.cleanup_arguments)):
         kubectl(lab.spec, [*_DELETE, *delete_arguments])
     if disks:
+        # The first object is the StorageClass, which other systems use too.
         _kubectl(lab, _DELETE, volumes.objects(disks)[1:])
     for disk in disks:
         _run(lab, disk.node, "rm", "-rf", disk.path)
@@ -102,7 +103,7 @@ def remove(lab: Lab, system: Component) -> None:
 
 
 def _workers(lab: Lab) -> list[str]:
-    """Return the names of the running nodes that can run workloads."""
+    """Return the names of the running worker nodes, or of all running nodes if none of them is a worker."""
     nodes = [node for node in lab.nodes() if node.power == "on"]
     return [node.name for node in nodes if node.role != CONTROL_PLANE] or [node.name for node in nodes]
 
@@ -132,6 +133,7 @@ def secret(system: Component, values: Mapping[str, str]) -> dict[str, Any]:
 
 
 def _workloads_missing(access: SystemAccess, objects: Sequence[Mapping[str, Any]]) -> list[str]:
+    """Return what keeps the workloads among `objects` from being updated and available; empty once they all are."""
     workloads = [(_KINDS[item["kind"]], item["metadata"]) for item in objects if item["kind"] in _KINDS]
     paths = [
         f"/apis/apps/v1/namespaces/{metadata['namespace']}/{kind}/{metadata['name']}" for kind, metadata in workloads

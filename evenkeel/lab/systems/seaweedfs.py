@@ -23,7 +23,7 @@ def _create_bucket(access: SystemAccess) -> None:
     try:
         access.http(_FILER_PORT, f"buckets/{BUCKET}/", "POST")
     except RestError as error:
-        if error.status != 409:  # etcd still has the bucket of an earlier one
+        if error.status != 409:  # the bucket exists already, because etcd keeps it from an earlier deployment
             raise
 
 

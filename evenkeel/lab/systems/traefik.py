@@ -32,6 +32,7 @@ def _crds_path() -> Path:
 
 
 def _with_crds(recipe: Recipe, artifacts: Artifacts, progress: Progress) -> Recipe:
+    """Write the CRDs from the Go modules to the cache while the image is built, and return the recipe unchanged."""
     toolchain = gotools.toolchain(progress)
     crds = [
         file.read_text(encoding="utf-8")

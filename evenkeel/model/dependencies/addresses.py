@@ -119,6 +119,7 @@ def mentions(text: str, key: str, services: ServiceDirectory) -> Iterator[Mentio
 
 
 def _mentions_in_line(line: str, parent_keys: list[str], services: ServiceDirectory) -> Iterator[Mention | None]:
+    """Yield a result for each host name in the line that may mean a Service: a mention, or None if it is no address."""
     for match in _HOST.finditer(line):
         host = match[0].lower().rstrip(".")
         has_service_name = not services.names.isdisjoint(host.split(".", 2)[:2])

@@ -58,6 +58,7 @@ def read_call(
         known_ports.update(
             port.container_port for server_container in containers for port in server_container.ports or ()
         )
+    # A number that follows the host after a space, as in `db 5432`, counts only if it is a known port.
     if mention.has_colon or (mention.port in known_ports and not mention.scheme):
         port = mention.port
     else:

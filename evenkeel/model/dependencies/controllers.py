@@ -95,9 +95,12 @@ class Controllers:
         return self.proxies(self._of_controller(word), identified=True)
 
     def proxies(self, components: Sequence[Component], *, identified: bool) -> Proxies | None:
-        """Return the components as targets. The dependency is hard if they are `identified` and form one target.
+        """Return the proxy workloads (`components`) as the targets of a dependency, or None if there are none.
 
-        An exposed Service stands for the components behind it, because they replace each other.
+        A workload behind an exposed Service is represented by that Service, because all pods behind it replace each
+        other. Of several such Services, the one with the shortest name is used. `identified` means that these workloads
+        are known to serve the route, and not guessed. The dependency is hard only if they are, and if they form one
+        target.
         """
         targets = set()
         for component in components:
@@ -107,6 +110,7 @@ class Controllers:
         return Proxies(sorted(targets), strength, components) if targets else None
 
     def _of_default_class(self) -> Proxies | None:
+        """Return the proxies of the default IngressClass. Without one, guess that any known proxy may be meant."""
         for ingress_class in self._snapshot.list_objects(IngressClass):
             if ingress_class.annotations.get(DEFAULT_CLASS_ANNOTATION) == "true":
                 return self.of_ingress_class(ingress_class.name)

@@ -90,10 +90,15 @@ def apply(inventory: Inventory, edges: Sequence[Edge], declarations: Iterable[De
 
 
 def _replacements(removed: Sequence[Edge], declared: Sequence[Edge]) -> list[Edge]:
-    """Return the declared edges, with what the detected ones show about when, how and which pods are called."""
+    """Return the edges that replace the `removed` ones between the same source and target after a declaration.
+
+    They have the declared strength and evidence, but keep what was detected: the addresses that are called, and a
+    restriction to requests from outside or to particular pods. Edges that only say what a pod needs in order to start
+    (`at_start`) are kept unchanged.
+    """
     at_start = [edge for edge in removed if edge.at_start]
     detected = [edge for edge in removed if not edge.at_start]
-    # An ingress controller stays one, and a client of one pod does not become a client of all.
+    # If every detected edge is restricted, keep those edges, so that the declaration does not widen the dependency.
     if detected and all(edge.external_only or edge.target_labels for edge in detected):
         declared = [replace(edge, strength=declared[0].strength, evidence=declared[0].evidence) for edge in detected]
     else:
@@ -103,6 +108,7 @@ def _replacements(removed: Sequence[Edge], declared: Sequence[Edge]) -> list[Edg
 
 
 def _parse(inventory: Inventory, source: Service | Component, obj: Object, value: str) -> Iterator[Declaration | Gap]:
+    """Yield a declaration for each entry in the annotation `value` of `obj`, or a gap if it is invalid or unknown."""
     entries = [entry.strip() for entry in re.split("[,\n]", value) if entry.strip()]
     for number, entry in enumerate(entries, 1):
         # The entry is not quoted, because an annotation is free text.
@@ -123,7 +129,10 @@ def _unresolved(source: Service | Component, target: str, strength: str) -> tupl
 
 
 def _target(inventory: Inventory, name: str, strength: str, default_namespace: str = "") -> str:
-    """Return the reference of a declaration's target, or an empty string if there is none."""
+    """Return the reference of a declaration's target, or an empty string if there is none.
+
+    A route, such as an Ingress, can only be declared as `none`. Its name is then accepted without being looked up.
+    """
     kind, _, path = name.rpartition(" ")
     if strength == "none" and kind.endswith(ROUTE_KINDS):
         return name if "/" in path else f"{kind} {default_namespace}/{path}"

@@ -1,4 +1,9 @@
-"""Builds the dependency graph of a snapshot from all detectors, its observations and the declarations."""
+"""Builds the dependency graph of a snapshot from all detectors, its observations and the declarations.
+
+An edge is a dependency. A gap is a sentence that says why edges may be missing. An unresolved edge is a hard dependency
+whose target was not found. Observations are calls seen in real traffic, and declarations come from annotations or the
+policy.
+"""
 
 from __future__ import annotations
 
@@ -86,7 +91,8 @@ def _detect(snapshot: Snapshot, inventory: Inventory) -> DependencyGraph:
     sentences = gap_sentences([*_coverage_gaps(snapshot, inventory), *gaps])
     if snapshot.source == "saved" and _has_redacted_variables(inventory):
         sentences.append(NOT_RECORDED)
-    # Controllers usually run in a namespace of their own, so nothing follows from not finding them in another.
+    # If some namespaces were not read, a target that was not found, such as an ingress controller, may run in one of
+    # them, so it is not reported as unresolved.
     unresolved = [] if snapshot.unread_namespaces else [edge for gap in gaps for edge in gap.unresolved]
     graph = DependencyGraph(distinct_edges, frozenset(entry_points), sentences, unresolved, outside_calls)
     return _with_declarations(graph, inventory, declarations.from_annotations(inventory))
@@ -120,17 +126,22 @@ def _strongest(edges: Iterable[Edge]) -> list[Edge]:
 def _with_declarations(
     graph: DependencyGraph, inventory: Inventory, entries: Iterable[Declaration | Gap]
 ) -> DependencyGraph:
+    """Return the graph with the declarations among `entries` applied, and with the gaps among them added.
+
+    Declaring a target as `none` (no strength) also removes the unresolved edges to it.
+    """
     all_entries = list(entries)
     declared = [entry for entry in all_entries if isinstance(entry, Declaration)]
     gaps = [entry for entry in all_entries if isinstance(entry, Gap)]
     edges = declarations.apply(inventory, graph.edges, declared) if declared else graph.edges
-    dismissed = {entry.target for entry in declared if entry.strength is None}
-    unresolved = [edge for edge in graph.unresolved if edge.target not in dismissed]
+    declared_as_none = {entry.target for entry in declared if entry.strength is None}
+    unresolved = [edge for edge in graph.unresolved if edge.target not in declared_as_none]
     unresolved += (edge for gap in gaps for edge in gap.unresolved)
     return replace(graph, edges=edges, gaps=[*graph.gaps, *gap_sentences(gaps)], unresolved=unresolved)
 
 
 def _with_measurements(graph: DependencyGraph, inventory: Inventory, profile: Profile) -> DependencyGraph:
+    """Return the graph with the strengths that earlier faults have measured, which are applied like declarations."""
     if not profile.measured_dependencies:
         return graph
     declared = [*declarations.from_annotations(inventory), *declarations.from_profile(inventory, profile)]
@@ -146,5 +157,5 @@ def _coverage_gaps(snapshot: Snapshot, inventory: Inventory) -> Iterator[Gap]:
     for model in inventory.snapshot.kinds_read & snapshot.unreadable.keys():
         yield Gap(UNREADABLE_KINDS, by_model(model).plural)
     for problem in inventory.snapshot.decode_problems():
-        if not problem.patch:
+        if not problem.patch:  # a Kustomize patch is no complete object, so nothing is missing
             yield Gap(UNREADABLE_KINDS, problem.reference)

@@ -43,6 +43,8 @@ class Component:
             return False
         if selector.items() <= self.pod_labels.items():
             return True
+        # A pod template lacks the labels that controllers add, such as the pod's name. So a selector's pod name must be
+        # the workload's name plus an ordinal, and the other added labels are left out of the comparison.
         if isinstance(self.object, Pod) or CONTROLLER_ADDED_LABELS.isdisjoint(selector):
             return False
         if POD_NAME_LABEL in selector and selector[POD_NAME_LABEL].rpartition("-")[0] != self.object.name:

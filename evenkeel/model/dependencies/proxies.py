@@ -44,6 +44,8 @@ def separate_backends(
         if proxy in gateways:
             yield from map(as_gateway_backend, routes)
         elif len(backends) > 1 and proxy_callers and not proxy_callers.isdisjoint(_with_workloads(inventory, backends)):
+            # A backend calls the proxy. Starting the edges at the proxy's Services, as `external_only`, keeps that
+            # backend from inheriting the outages of the other backends.
             yield from (replace(route, source=service, external_only=True) for route in routes for service in services)
         else:
             yield from routes

@@ -44,6 +44,7 @@ def istio_destinations(route: VirtualService, inventory: Inventory) -> list[tupl
         if virtual_service is not None
         for _, split in route_destinations(virtual_service)
         for weighted in split
+        # A destination without a weight gets requests only if no other destination of its rule has one.
         if weighted.weight or not any(other.weight for other in split)
     ]
     return [(service, subset) for service, subset in named if service is not None]

@@ -82,7 +82,11 @@ def _may_hold_address(variable_name: str) -> bool:
 
 
 def _referenced_variable(snapshot: Snapshot, component: Component, variable: EnvVar) -> Setting:
-    """Return a variable that has `valueFrom`. Its text is empty if the value is unknown."""
+    """Return a variable that has `valueFrom`. Its text is empty if the value is unknown.
+
+    The value is taken to be the pod's namespace if it comes from `metadata.namespace`, or if it can't be read, as from
+    a Secret, and the variable is named like a namespace.
+    """
     source = variable.value_from
     if source is not None and source.config_map_key_ref is not None:
         reference = source.config_map_key_ref
@@ -112,6 +116,7 @@ def _expand(text: str, variables: Mapping[str, Setting]) -> str:
 
 
 def _arguments(container: Container, variables: Mapping[str, Setting]) -> Iterator[Setting]:
+    """Yield each word of the command and arguments. In `--host db`, the word `db` gets the flag `--host` as its key."""
     flag = ""
     for field, arguments in (("command", container.command), ("args", container.args)):
         for index, argument in enumerate(arguments or ()):

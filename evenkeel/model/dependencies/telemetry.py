@@ -21,7 +21,8 @@ KEY_WORDS = PRODUCTS | frozenset(
 def is_telemetry(client_name: str, context: frozenset[str]) -> bool:
     """Return whether a client only sends telemetry to a Service. `context` holds the words of the address's keys.
 
-    A part of a telemetry system does need the rest: `prometheus-adapter` needs `prometheus`.
+    The result is false if the client's own name has the telemetry word in the key. Such a client is part of the
+    telemetry system and needs the Service, as `prometheus-adapter` needs `prometheus`.
     """
     words = KEY_WORDS.intersection(context)
     if words.isdisjoint(PRODUCTS) and not context.isdisjoint(("db", "database")):

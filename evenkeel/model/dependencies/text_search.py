@@ -59,6 +59,7 @@ class TextSearch:
         return result
 
     def _search(self, key: str, text: str) -> SearchResult:
+        """Search the text as far as the limits on length and names allow, and deduct that from the overall limits."""
         if addresses.is_bare_word(text) and not addresses.is_address_key(key):
             return NOTHING
         searched = text[: min(MAX_TEXT_LENGTH, self._remaining_length)]

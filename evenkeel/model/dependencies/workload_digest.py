@@ -43,7 +43,11 @@ def _describe(container: Container) -> list[object]:
 
 
 def _without_password(text: str) -> str:
-    """`redact.text` would also remove what changes behavior: the queries of URLs, and the end of a long text."""
+    """Return the text without the value of a secret-looking `NAME=value`, and without the credentials in URLs.
+
+    `redact.text` is only asked whether the name looks secret. Applied to the whole text, it would also remove the
+    queries of URLs and the end of a long text, so that changes there would not change the digest.
+    """
     name, equals, _ = text.partition("=")
     if equals and _NAME.fullmatch(name) and redact.HIDDEN in redact.text(f"{name}=value"):
         return name

@@ -1,4 +1,7 @@
-"""Corrects the simulated cells of a service for what the simulation does not see."""
+"""Corrects the simulated cells of a service for what the simulation does not see.
+
+A backend is the set of pods behind a service.
+"""
 
 from __future__ import annotations
 
@@ -61,7 +64,7 @@ def starts_on_demand(workload: Workload) -> bool:
 
 
 def is_scaled_from_zero(backend: Backend) -> bool:
-    """Return whether KEDA starts the backend's pods on demand.
+    """Return whether one of the backend's workloads is set to zero replicas, and KEDA starts its pods on demand.
 
     In a live cluster, the result is true only while the backend has pods.
     """

@@ -1,4 +1,8 @@
-"""Estimates what a disruption does to each service by itself, before dependencies are considered."""
+"""Estimates what a disruption does to each service by itself, before dependencies are considered.
+
+A backend is the set of pods behind a service, and an owner is the object that manages a group of pods. A timeline is
+the result of one simulation. A `possible` outage may or may not happen. `target` names the disrupted pod, node or zone.
+"""
 
 from __future__ import annotations
 
@@ -56,6 +60,7 @@ def assess(cluster: Cluster, disruption: Disruption, scenario: Scenario) -> dict
     If the outcome depends on races or on the scheduler's choices, the worst of several variants is `possible`.
     """
     target = "" if cluster.from_manifests else disruption.target
+    # A `Perhaps` disruption need not happen. Its pessimistic variant (1) is combined with no impact at all ({}).
     if isinstance(disruption, Perhaps):
         return combine_alternatives([{}, read_timeline(simulate(cluster, disruption, 1), cluster, scenario, target)])
     timeline = simulate(cluster, disruption)
@@ -189,7 +194,11 @@ def _in_doubt(estimate: Estimate, doubt: Doubt, target: str) -> Estimate:
 
 
 def _with_shared_data(estimate: Estimate, owner: Owner, data: SharedData, target: str) -> Estimate:
-    """Return the estimate for an update that Kubernetes allows, but in which two pods write to the same data."""
+    """Return the estimate for an update that Kubernetes allows, but in which two pods write to the same data.
+
+    The update is possibly stuck if the software is known to need the data for itself (`exclusive_because`). Otherwise
+    the estimate becomes unknown, unless it is already a total outage or stuck.
+    """
     if not data.exclusive_because:
         return _in_doubt(estimate, Doubt(0, rollouts.surge_doubt(owner, data)), target)
     causes = [rollouts.surge_pod_opens_data(owner, data)]

@@ -35,7 +35,9 @@ class CellBuilder:
     """Builds the cells of the services in one tier.
 
     In its methods, `objective` is the service's key under `budgets` in the policy, such as `app`, `dns`, or the name of
-    a product that elects a leader. `ok` cells are cached, so that the rows share them.
+    a product that elects a leader. `ok_cell` is the scenario's cell without an outage, which carries the limit and is
+    cached, so that the rows share it. An estimate or cell with a `chain` is inherited from a dependency. An estimate's
+    `system` names the product whose leader election causes the outage.
     """
 
     def __init__(self, snapshot: Snapshot, profile: Profile, tier: str, owners: Mapping[str, str]) -> None:
@@ -171,9 +173,10 @@ class CellBuilder:
             return None  # how soon a dead pod stops getting requests is not up to a manifest
         if estimate.chain and estimate.system:  # a failover that the policy accepts is also accepted for its callers
             limit_s = max(limit_s, self._ok_cell(ok_cell.scenario, estimate.system).allowed_s or 0)
+        # `budget_by_default` is empty if the policy sets this limit under `budgets`.
         is_default_limit = bool(self._profile.budget_by_default(fault_of(ok_cell.scenario), objective))
         if is_default_limit and estimate.assumes_startup and not estimate.possible and estimate.duration_s <= limit_s:
-            # Every rollout causes this outage, and it is within the limit only because of an assumed startup time.
+            # Every rollout causes this outage, and only an assumed startup time keeps it within the limit. Allow none.
             return 0
         if _is_beyond_manifests(estimate) and is_default_limit and estimate.duration_s > limit_s:
             return None  # no change to a workload could meet the limit, and the policy did not ask for it
@@ -211,9 +214,9 @@ class CellBuilder:
 
 
 def _is_milder(impact: Cell | TargetImpact, doubt: Estimate) -> bool:
-    """Return whether `doubt` should replace `impact`, because the impact is `ok` or a shorter partial outage.
+    """Return whether the possible outage `doubt` should replace `impact`, which is `ok` or a shorter partial outage.
 
-    A termination race replaces only `ok`.
+    If `doubt` is a termination race, in which a deleted pod stops while it still gets requests, it replaces only `ok`.
     """
     if impact.effect is not Effect.PART or doubt.causes[0].code in TERMINATION_RACES:
         return impact.effect is Effect.OK

@@ -1,4 +1,8 @@
-"""Simulates every disruption of each scenario, and collects the impact on each service."""
+"""Simulates every disruption of each scenario, and collects the impact on each service.
+
+A scenario is a column of the failure matrix, and a disruption is one case of it, such as the failure of one node. A
+backend is the set of pods behind a service. In a termination race, a deleted pod stops while it still gets requests.
+"""
 
 from __future__ import annotations
 
@@ -64,8 +68,10 @@ class Columns:
         """Return the column of a scenario, or None if the scenario cannot happen."""
         column = self._simulate(scenario)
         if column is not None and scenario is Scenario.POD:
-            late = deaths_behind_proxies(self._clusters[0].backends) | self._connections.reconnects()
-            column.doubts = late | column.doubts
+            # After a pod has died, a proxy or a gRPC client may keep sending requests to it. These possible outages are
+            # added for the backends that have no other in `doubts`.
+            late_reactions = deaths_behind_proxies(self._clusters[0].backends) | self._connections.reconnects()
+            column.doubts = late_reactions | column.doubts
         return column
 
     def _simulate(self, scenario: Scenario) -> Column | None:
@@ -131,8 +137,9 @@ class Columns:
         placements: list[dict[str, Impact]] = []
         for cluster, all_ways in zip(self._clusters, disruptions, strict=True):
             placements.append(_worst(self._assess(cluster, all_ways, scenario)))
+            # The first placement is the worst one. If it causes only partial outages, the others are not simulated.
             if all(impact.overall.effect is Effect.PART for impact in placements[0].values()):
-                break  # even the worst placement takes no service down
+                break
         return combine_alternatives(placements)
 
     def _assess(

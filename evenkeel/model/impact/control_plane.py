@@ -132,11 +132,15 @@ def _too_few_etcd_members(member_count: int) -> Cause:
 
 
 def _estimate_load_balancer_failure(snapshot: Snapshot, profile: Profile) -> Estimate:
-    """Estimate the failure of one load balancer of the API servers. Raise `Unreadable` if none is visible."""
+    """Estimate the failure of one load balancer of the API servers.
+
+    With a second balancer, the API is down for one failover, and otherwise until someone intervenes. `Unreadable` is
+    raised if no balancer is visible and the policy says nothing about them.
+    """
     machines, serving = balancers.external_balancers(snapshot)
     balancer_groups = [serving] if machines else list(balancers.in_cluster_balancers(snapshot).values())
     if not balancer_groups:
-        if "SYS-32" in profile.statements:
+        if "SYS-32" in profile.statements:  # the policy vouches that the load balancer is redundant
             return NO_IMPACT
         raise Unreadable("the load balancer in front of the API servers can't be seen")
     smallest_group = min(balancer_groups, key=len)

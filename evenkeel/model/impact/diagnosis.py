@@ -1,4 +1,8 @@
-"""Explains an outage or a blocked operation in a timeline by causes that a user can act on."""
+"""Explains an outage or a blocked operation in a timeline by causes that a user can act on.
+
+A backend is the set of pods behind a service, and an owner is the object that manages a group of pods. An obstacle is
+whatever delayed the eviction or replacement of a pod in the simulation.
+"""
 
 from __future__ import annotations
 
@@ -50,9 +54,9 @@ def outage_causes(
     is_partial = outage.fraction < 1
     never_ends = outage.seconds == float("inf")
     obstacle = timeline.obstacles.get(owner)  # the last thing that held up one of the owner's pods
-    delays = [obstacle_cause(obstacle, scenario)] if obstacle is not None else []
+    obstacle_causes = [obstacle_cause(obstacle, scenario)] if obstacle is not None else []
     if obstacle is not None and obstacle.setback is not None and never_ends:
-        return delays  # the new pods start, but never serve
+        return obstacle_causes  # the new pods start, but never serve
     if trigger is Trigger.STILL_REGISTERED and scenario is Scenario.POD and is_partial:
         return [traffic.killed_while_registered(outage.seconds)]
     if trigger in _TRAFFIC_PATH_CAUSES and (is_partial or trigger is Trigger.NOT_LISTENING):
@@ -63,22 +67,26 @@ def outage_causes(
         if trigger is not Trigger.NODE_FAILED:
             return [traffic.no_node_health_check(owner)]
         control_plane_down = obstacle is not None and obstacle.kind is ObstacleKind.CONTROL_PLANE_DOWN
-        return delays if control_plane_down else [traffic.slow_node_failure_detection(outage.seconds, cluster.managed)]
+        return (
+            obstacle_causes
+            if control_plane_down
+            else [traffic.slow_node_failure_detection(outage.seconds, cluster.managed)]
+        )
     if owner in timeline.preemptors:
-        return [replacement.preempted(owner, timeline.preemptors[owner]), *delays]
+        return [replacement.preempted(owner, timeline.preemptors[owner]), *obstacle_causes]
     if Trigger.FAILOVER in outage.triggers and not never_ends:
         return [leaders.failover(owner, outage.seconds)]
     if registers_late(backend, timeline) and (backend.serving > 1 or scenario is Scenario.ROLLOUT):
         return [traffic.no_readiness_gate(owner)]
     shortage = _redundancy_cause(outage, backend, cluster, scenario)
-    if owner in timeline.abandoned and backend.serving > 1:
-        return [evictions.never_evicted(owner), *delays]
+    if owner in timeline.abandoned and backend.serving > 1:  # its pods ended with their node, without an eviction
+        return [evictions.never_evicted(owner), *obstacle_causes]
     if (forced := timeline.forced.get(owner)) is not None:  # a drain's deadline overruled a refused eviction
         overruled = blockage_causes(forced, timeline, scenario)
         return overruled if backend.serving > 1 else [shortage, *overruled]
     if never_ends and trigger is not Trigger.NODE_FAILED:
-        return [*delays, shortage]
-    return [shortage, *delays]
+        return [*obstacle_causes, shortage]
+    return [shortage, *obstacle_causes]
 
 
 def data_left_behind(outage: SimulatedOutage, backend: Backend, timeline: Timeline) -> Cause | None:

@@ -1,4 +1,9 @@
-"""Decides which services are down, partly down or in doubt without any disruption, from the paths of their requests."""
+"""Decides which services are down, partly down or in doubt without any disruption, from the paths of their requests.
+
+A backend is the set of pods behind a service. A trace follows one client's requests to a Service, and lists the breaks
+(problems) that they meet. Its `stop` is a break that lets no request through, and it `is_stopped` if that break is
+certain.
+"""
 
 from __future__ import annotations
 
@@ -80,10 +85,9 @@ class CurrentState:
     def _judge_as_server(self, backend: Backend, paths: Paths) -> None:
         """Record whether requests to the backend all fail (`down`), may fail (`doubts`) or partly fail (`impaired`).
 
-        A trace follows the requests of one client, which is either known or stands for any client. Its `stop` is a
-        break that lets no request through, and it `is_stopped` if that break is certain. The backend is down if all
-        deciding traces are certainly stopped. It is in doubt if a stop is uncertain, or if every deciding trace has a
-        stop.
+        The traces of the known clients decide. If none of those clients is outside the cluster, the traces that stand
+        for any client (`anonymous`) decide too. The backend is down if all deciding traces are certainly stopped. It is
+        in doubt if a stop is uncertain, or if every deciding trace has a stop.
         """
         if not any(service.reference in paths.traces for service in backend.services):
             return
@@ -149,7 +153,11 @@ class CurrentState:
 
 
 def _impairment(traces: Sequence[Trace], known: Sequence[Trace]) -> str:
-    """Return which of the requests to a service that is not down certainly fail, or an empty string."""
+    """Return which of the requests to a service that is not down certainly fail, or an empty string.
+
+    `traces` are all traces of the service, and `known` are those of identified clients. A known client whose requests
+    all fail is named first. Otherwise the result describes a certain break that affects only some requests.
+    """
     if stopped := [trace for trace in known if trace.is_stopped]:
         sources = list(dict.fromkeys(trace.request.source for trace in stopped))
         more = f" and {len(sources) - 1} more" if len(sources) > 1 else ""

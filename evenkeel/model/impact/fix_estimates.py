@@ -96,8 +96,8 @@ def _try_patches(
         for key, objects in attempt.involved.items():
             if key in cells and cells[key].fails:
                 objects.update(cause.object for cause in cells[key].causes)
-        subjects = set().union(*attempt.involved.values()).difference(left_out)
-        pending = _next_patches(attempt, subjects, waived)
+        objects_to_patch = set().union(*attempt.involved.values()).difference(left_out)
+        pending = _next_patches(attempt, objects_to_patch, waived)
         if not pending:
             break
         attempt.snapshot = what_if.apply_changes(attempt.snapshot, [_change(cause, patch) for cause, patch in pending])

@@ -19,6 +19,8 @@ def with_lost_data(estimate: Estimate, backend: Backend, timeline: Timeline, tar
         return estimate
     owner = backend.pods[0].owner
     setback = next((setback for setback in owner.setbacks if setback.code is CauseCode.COMES_BACK_EMPTY), None)
+    # All pods were gone at once if the outage is total, is not a mere leader election (`system`), and the backend has
+    # all of the owner's pods.
     lost_all = estimate.effect is Effect.OUT and not estimate.system and len(backend.pods) == len(owner.pods)
     if setback is None or not (lost_all or len(owner.pods) == 1 == len(backend.pods)):
         return estimate

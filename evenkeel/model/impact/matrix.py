@@ -1,4 +1,7 @@
-"""Builds the failure matrix: simulate every scenario, propagate along dependencies, and keep each worst case."""
+"""Builds the failure matrix: simulate every scenario, propagate along dependencies, and keep each worst case.
+
+A backend is the set of pods behind a service, and becomes a row. A column holds the simulated results of one scenario.
+"""
 
 from __future__ import annotations
 
@@ -88,7 +91,10 @@ def _upgrade_assumptions(cluster: Cluster) -> Iterator[str]:
 
 
 def service_graph(model: Model, preferred: str = "") -> ServiceGraph:
-    """Return the graph of dependencies between the model's backends. Each backend is named like its row."""
+    """Return the graph of dependencies between the model's backends. Each backend is named like its row.
+
+    Each backend that is down even without a disruption gets an unknown estimate, which its callers inherit.
+    """
     names = {backend.key: row_name(backend, preferred) for backend in model.cluster.backends}
     graph = ServiceGraph(model.cluster.links, names)
     for key, (reason, _) in CurrentState(model.paths, model.cluster).down.items():
@@ -126,7 +132,8 @@ def name_as_row(subject: Service | Workload) -> str:
 def has_row(backend: Backend, profile: Profile) -> bool:
     """Return whether the backend gets a row in the matrix: it must be in scope, and have or be meant to have pods.
 
-    A Service whose workloads are scaled to zero gets a row too. Prerequisites, and DaemonSets without a Service, don't.
+    A Service whose workloads are scaled to zero gets a row too. A DaemonSet without a Service gets none, and neither
+    does a prerequisite, which only stands in on kind for something like a cloud database.
     """
     if backend.is_prerequisite or not profile.in_scope(_subject(backend).namespace):
         return False
@@ -134,7 +141,7 @@ def has_row(backend: Backend, profile: Profile) -> bool:
         return True
     if not backend.services:
         return backend.workloads[0].replicated and backend.workloads[0].effective_replicas > 0
-    if backend.selects_one_member and backend.pods:
+    if backend.selects_one_member and backend.pods:  # its Services select one StatefulSet pod by name
         siblings = {other for pod in backend.pods[0].owner.pods for other in pod.backends if not other.subset_of}
         single_pod_services = sum(other.selects_one_member for other in siblings)
         has_common_service = single_pod_services < len(siblings)
@@ -305,7 +312,7 @@ class RowBuilder:
         if not backend.serving:
             return f"0 of {desired or len(backend.pods)} pods"
         count = _format_pod_count(backend.serving if self._snapshot.live else max(desired, backend.serving))
-        # A dump without any Services does not show whether this backend has one.
+        # A dump without any Services does not show whether this backend has one, so don't say "no Service".
         if not backend.services and NO_SERVICES in self._snapshot.problems:
             return count
         if not backend.services:

@@ -113,7 +113,11 @@ class OpenConnections:
             yield from self._inherited(caller, estimate, name)
 
     def _connected_callers(self, server: Backend) -> Iterator[Backend | None]:
-        """Yield the callers that connect without a proxy, or None if the server's callers are not known."""
+        """Yield the callers that need the server and connect to it without a proxy or a mesh sidecar.
+
+        If no caller is known, None is yielded once to stand for an unknown one, unless a proxy is in front of the
+        server.
+        """
         links = self._links.get(server.key, ())
         if not links and not (server.routed_to_pods or self._is_meshed(server)):
             yield None

@@ -113,6 +113,7 @@ def _budget_key(
     """
     if scenario and service.system:
         fault = LEADER_FAULTS.get(Scenario.NODE if scenario in (Scenario.ZONE, Scenario.SPOT) else scenario)
+        # `budget_by_default` is empty if the policy has an entry for this fault and product.
         if fault and (event is scenario or not profile.budget_by_default(fault, service.system)):
             return fault, service.system
     event_fault = fault_of(event) if isinstance(event, Scenario) else event

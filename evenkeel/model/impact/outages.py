@@ -46,11 +46,11 @@ def worst_outage(
     Requests `from_outside` may pass a proxy that does not fall back to terminating pods.
     """
     falls_back = not (from_outside and backend.routed_to_pods)
-    partial = [interval for interval in _intervals(backend, changes, falls_back) if interval.fraction]
-    if not partial:
+    failing = [interval for interval in _intervals(backend, changes, falls_back) if interval.fraction]
+    if not failing:
         return None
-    total = [interval for interval in partial if interval.fraction == 1]
-    period = _longest_period(total) or _longest_period(partial)
+    total = [interval for interval in failing if interval.fraction == 1]
+    period = _longest_period(total) or _longest_period(failing)
     return _outage(period) if period else None
 
 
@@ -77,14 +77,16 @@ def _outage(period: Sequence[_Interval]) -> SimulatedOutage:
     Its fraction is the highest among the intervals, ignoring the negligibly short ones if there are others.
     """
     opening = period[0].changes
+    # Several changes may begin the outage together. Blame the last that made a pod fail its requests, or else the first
+    # after which a pod does not serve.
     first = next((change for change in reversed(opening) if change.new is Traffic.FAILING), None)
     first = first or next((change for change in opening if change.new is not Traffic.SERVING), opening[0])
-    longest = max(
+    worst_interval = max(
         period, key=lambda interval: (interval.end_s - interval.start_s > NEGLIGIBLE_OUTAGE_S, interval.fraction)
     )
     return SimulatedOutage(
         _duration_s(period),
-        longest.fraction,
+        worst_interval.fraction,
         first,
         frozenset(change.trigger for interval in period for change in interval.changes),
         period[0].fraction == 1 and period[0].serving > 0,
@@ -118,7 +120,11 @@ def _intervals(backend: Backend, changes: Sequence[EndpointChange], falls_back: 
 
 
 def _failed_fraction(backend: Backend, serving: int, failing: int, draining: int) -> float:
-    """Return the fraction of requests that fail, given the number of pods in each state of `Traffic`."""
+    """Return the fraction of requests that fail, given the number of pods in each state of `Traffic`.
+
+    All requests fail if fewer pods respond than the backend requires, which is one or a quorum. Otherwise the fraction
+    is that of the endpoints that still get requests but fail them.
+    """
     if serving + draining < backend.required:
         return 1.0
     return failing / (serving + failing) if failing else 0.0
@@ -133,6 +139,7 @@ class _NodeCoverage:
         self._total = self._covered = len(self._pods)
 
     def apply(self, change: EndpointChange) -> None:
+        """Update the counts after an endpoint change. A node that fails, restarts or is drained needs no pod."""
         if change.trigger in _NODE_LEAVES:
             self._needed.discard(change.node)
         was_covered = self._pods[change.node] > 0

@@ -92,7 +92,7 @@ def _intervals(backend: Backend, changes: Sequence[EndpointChange], *, certain: 
     """Yield the periods between endpoint changes, each with the fraction of requests that fail. The last never ends.
 
     Requests fail if they go to a failed pod that is still an endpoint, or if they exceed what a serving pod can handle.
-    With `certain`, the loads' `possible_demand` is ignored.
+    With `certain`, `possible_demand` is ignored, which assumes that the main container causes all of a pod's CPU usage.
     """
     loads = [owner.load for owner in dict.fromkeys(pod.owner for pod in backend.pods) if owner.load is not None]
     if certain:

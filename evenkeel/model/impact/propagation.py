@@ -1,4 +1,8 @@
-"""Propagates outages from a service to those that depend on it."""
+"""Propagates outages from a service to those that depend on it.
+
+A backend is the set of pods behind a service. A caller is `certain` if its dependency is hard, and `external_only` if
+only its requests from outside the cluster need the dependency, as with an ingress controller.
+"""
 
 from __future__ import annotations
 

@@ -72,7 +72,8 @@ def adds_replicas(patch: Patch) -> bool:
 def exceeded_quotas(old: Snapshot, new: Snapshot) -> Iterator[Harm]:
     """Yield a harm for each quota that the pods exceed by more in the `new` snapshot than in the `old` one.
 
-    Comparing cells may not reveal this, because pods that are never created leave the outages as they were.
+    Comparing cells may not reveal this, because pods that are never created leave the outages as they were. The
+    suspects are the workloads in the quota's namespace whose number of replicas has changed.
     """
     known = quota_excess(old)
     for (namespace, quota, resource), amount in quota_excess(new).items():
@@ -121,7 +122,8 @@ def _worsening(old: Cell | None, new: Cell) -> str:
         and old.causes[0].code is CauseCode.OVERLOAD
         and old.scenario in (Scenario.NODE, Scenario.ZONE)
     ):
-        # Even a possible overload includes the requests that certainly fail at a dead node, and those remain.
+        # Removing a possible overload leaves the requests that certainly fail at a dead node. The old cell included
+        # those, so treat it as certain. Otherwise the change from possible to certain would count as worse.
         old = replace(old, possible=False)
     direction = compare(old or Cell(scenario=new.scenario, effect=Effect.OK), new, TOLERANCE)
     if direction is Direction.UNKNOWN:

@@ -66,6 +66,7 @@ def _search(owner: Owner, backend: Backend, cluster: Cluster, scenario: Scenario
     ]
     new_pods_nodes: list[NodeInfo] = []
     random = Random(0)
+    # `load.share` is the part of the measured peak that the current pods get before an autoscaler adds more.
     max_replicas = MAX_GROWTH * max(ceil(backend.demand / owner.load.share), len(owner.pods))
     for replicas in range(1, max_replicas + 1):
         for quota in cluster.quotas.get(owner.namespace, ()):
@@ -99,9 +100,11 @@ def _lost(nodes: Sequence[NodeInfo], owner: Owner, replicas: int, cluster: Clust
                 if owner.workload is not None and (bounds := rollout_bounds(owner.workload, replicas)):
                     return bounds.unavailable
             return 1
-        case Scenario.DRAIN | Scenario.UPGRADE:  # the pods of one drained node collect on the others
-            pool = len(scheduler.eligible_nodes(owner.pods[0].replacement_info, cluster.state))
-            return min(max(on_one_node, ceil(len(nodes) / max(1, pool - 1))), _evictable(owner, replicas))
+        case Scenario.DRAIN | Scenario.UPGRADE:
+            # Pods from a drained node collect on the other nodes, so a later drain may hit more pods than any node has
+            # now. The disruption budget limits how many of them go at once.
+            node_count = len(scheduler.eligible_nodes(owner.pods[0].replacement_info, cluster.state))
+            return min(max(on_one_node, ceil(len(nodes) / max(1, node_count - 1))), _evictable(owner, replicas))
     return on_one_node
 
 

@@ -54,7 +54,8 @@ def shutdown_delay(workload: Workload, seconds: float) -> Patch | None:
     changed = [configs[name] for name in hooks]
     needed_s = sleep_s + max((config.shutdown_delay_s or 0) + (config.drain_timeout_s or 0) for config in changed)
     grace_s = workload.spec.grace_seconds
-    # The sleep counts towards the grace period, so that grows by as much, unless it is the default and has room.
+    # The sleep counts towards the grace period, so the period is extended by at least the sleep. The default period is
+    # left alone if the sleep is short and still leaves time for open requests.
     default_suffices = grace_s == DEFAULT_GRACE_S and sleep_s <= SHUTDOWN_DELAY_S and needed_s + MIN_DRAIN_S <= grace_s
     if not default_suffices:
         spec["terminationGracePeriodSeconds"] = max(grace_s + sleep_s, ceil(needed_s) + MIN_DRAIN_S)

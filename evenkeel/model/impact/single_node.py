@@ -39,7 +39,7 @@ def _blame(cell: Cell, row: Row, cause: Cause, node_count: int) -> Cell:
     """Return the cell with `cause` as its only cause, unless a second worker would not help in this cell."""
     if cell.scenario not in _WITHOUT_THE_NODE or not cell.causes:
         return cell
-    is_elsewhere = row.shared or cell.scenario is Scenario.CONTROL_PLANE
-    if node_count > 1 and (is_elsewhere or _INDEPENDENT_CONTROLS.intersection(cell.causes[0].controls)):
+    is_not_about_the_worker = row.shared or cell.scenario is Scenario.CONTROL_PLANE
+    if node_count > 1 and (is_not_about_the_worker or _INDEPENDENT_CONTROLS.intersection(cell.causes[0].controls)):
         return cell
     return replace(cell, causes=[cause])

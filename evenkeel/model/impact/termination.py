@@ -3,6 +3,8 @@
 The kubelet stops a pod while its endpoint is still being removed. That race does not depend on what else happens, so it
 is not simulated: most pods have it, and the simulation could otherwise never end early.
 
+A backend is the set of pods behind a service, and an owner is the object that manages a group of pods.
+
 Source: Kubernetes documentation, "Pod Lifecycle".
 """
 
@@ -38,7 +40,11 @@ class Races:
         self._causes: dict[Owner, list[Cause]] = {}
 
     def of(self, disruption: Disruption, target: str) -> dict[str, Estimate]:
-        """Return a `possible` partial outage for each backend, by its key, of which a pod may stop too early."""
+        """Return a `possible` partial outage for each backend, by its key, of which a pod may stop too early.
+
+        The share of failed requests is that of the pods which are deleted together. For a rollout, the result also has
+        a total outage for each Service whose selector changes with the release.
+        """
         estimates: dict[str, Estimate] = {}
         for pods in _deleted_together(disruption):
             by_backend = defaultdict(list)
@@ -47,7 +53,8 @@ class Races:
                     by_backend[backend].append(pod)
             for backend, members in by_backend.items():
                 pod = max(members, key=_race_s)
-                # The race only matters where the simulation finds no outage, so another pod is serving by then.
+                # If no other pod served, the simulation would report an outage that outweighs the race. So assume that
+                # at least one other pod serves, and keep the share below 1.
                 serving = max(2, backend.serving)
                 share = min(len(members), serving - 1) / serving
                 if backend.key not in estimates or share > estimates[backend.key].failed_fraction:
@@ -58,9 +65,10 @@ class Races:
         return estimates
 
     def _causes_of(self, pod: SimulatedPod) -> list[Cause]:
+        """Return the cause of the pod's race as a list of one. It is cached for all pods of the same owner."""
         owner = pod.owner
         if owner not in self._causes:
-            if needed_s := pod.lifecycle.cut_short_of_s:
+            if needed_s := pod.lifecycle.cut_short_of_s:  # the grace period ends before this shutdown delay does
                 cause = traffic.grace_period_too_short(owner, needed_s)
             elif pod.lifecycle.deregistration_delay_s:
                 cause = traffic.stops_before_deregistration(owner)
@@ -100,10 +108,10 @@ def _deleted_together(disruption: Disruption) -> Iterable[Sequence[SimulatedPod]
         owner = disruption.owner
         pods = list(filter(_has_race, owner.pods))
         if pods and owner.kind not in ("ReplicaSet", "ReplicationController", "Pod", "Node"):
-            by_role = defaultdict(list)
+            by_backends = defaultdict(list)
             for pod in pods:
-                by_role[pod.backends].append(pod)
-            yield from (group[: _batch_size(owner)] for group in by_role.values())
+                by_backends[pod.backends].append(pod)
+            yield from (group[: _batch_size(owner)] for group in by_backends.values())
     elif isinstance(disruption, Drain):
         yield _evicted(pod for node in disruption.nodes for pod in pods_on(node))
     elif isinstance(disruption, Upgrade):
@@ -154,11 +162,11 @@ def _evicted(pods: Iterable[SimulatedPod]) -> list[SimulatedPod]:
     One pod is included even if its budget allows no eviction now, because it may be evicted later.
     """
     evicted = []
-    counts: Counter[object] = Counter()
+    evicted_per_group: Counter[object] = Counter()
     for pod in filter(_has_race, pods):
         allowed = min((budget.healthy - budget.desired_healthy for budget in pod.budgets), default=None)
-        role = pod.budgets, pod.backends
-        if controller_for(pod.owner).evictable and (allowed is None or counts[role] < max(1, allowed)):
-            counts[role] += 1
+        group = pod.budgets, pod.backends
+        if controller_for(pod.owner).evictable and (allowed is None or evicted_per_group[group] < max(1, allowed)):
+            evicted_per_group[group] += 1
             evicted.append(pod)
     return evicted

@@ -103,7 +103,8 @@ def apply_changes(snapshot: Snapshot, changes: Iterable[Change]) -> Snapshot:
             changed.add(id(_apply_change(scaled | {"spec": {"replicas": workload.effective_replicas}}, objects)))
     for workload in snapshot.with_objects(objects).derive(all_workloads):
         if workload.replicated and id(workload.object) in changed:
-            # An autoscaler keeps the pods that today's load needs.
+            # If the workload's CPU usage is known, keep at least its current replicas, because an autoscaler keeps the
+            # pods that today's load needs.
             replicas = max(workload.effective_replicas, workload.replicas if workload.reference in usage else 0)
             _reschedule_pods(workload, replicas, snapshot, objects)
     # The new pods get the load that was measured for the old ones.
@@ -167,6 +168,7 @@ def _reschedule_pods(
     factory = PodFactory(snapshot.with_objects(objects), Profile(name="what-if"))
     state, _ = read_placement(factory)
     owner = workload_owner(workload, replicas)
+    # A new pod that gets a node takes the status of a Ready old pod, so that it counts as Ready too.
     status = next((pod.status for pod in old_pods if pod.ready), PodStatus())
     random = Random(0)
     for ordinal in range(owner.replicas):

@@ -43,10 +43,16 @@ def requests_by_service(snapshot: Snapshot, graph: DependencyGraph) -> dict[str,
 
 
 def _requests_of_caller(edge: Edge, caller: Component, service: Service) -> Iterator[Request]:
-    """A caller that certainly needs the Service needs some port of it, but not each that its settings suggest."""
+    """Yield the requests that stand for the caller's dependency (`edge`) on the Service.
+
+    Normally there is one request for each address in the caller's settings (`edge.calls`). A hard dependency shows that
+    some port must answer, but not that each address is in use. So it gets one certain request for any port, and its
+    addresses become uncertain requests, unless there is only one address and it is certain or covers all ports.
+    """
     ports = service.spec.ports or ()
     any_port = Request(Origin.CALLER, service, ports, [caller], None, edge.strength is Strength.HARD)
-    if not (edge.calls or any_port.certain):  # an observed client may be one that only scrapes metrics
+    # A caller that was only seen in traffic may just scrape metrics, so the metrics ports count for it too.
+    if not (edge.calls or any_port.certain):
         yield any_port
         return
     calls = edge.calls or (Call(),)
@@ -59,7 +65,10 @@ def _requests_of_caller(edge: Edge, caller: Component, service: Service) -> Iter
 
 
 def _called_ports(call: Call, service: Service) -> Sequence[ServicePort]:
-    """The name of a headless Service resolves to its pods, so nothing maps a port to its targetPort.
+    """Return the ports that a caller's address leads to, or all ports except those for metrics if it shows none.
+
+    The result is empty if the name is only looked up, or if a cluster IP lacks the port. The name of a headless Service
+    resolves to its pods, so there the address's port is a port of the pods, and is compared with the targetPorts.
 
     Source: Kubernetes documentation, "Service", section "Headless Services".
     """
@@ -119,6 +128,7 @@ def _components(inventory: Inventory, reference: str) -> Sequence[Component]:
 
 
 def _targets(attachment: Attachment, inventory: Inventory) -> Sequence[RouteTarget]:
+    """Return the route's references to Services. A backend whose reference can't be read gets one without a port."""
     route = attachment.route
     if isinstance(route, Ingress | Route):
         return list(targets_of(route))

@@ -1,4 +1,8 @@
-"""Sends every known request through all hops, and records what stops it."""
+"""Sends every known request through all hops, and records what stops it.
+
+A hop checks one step of a request, such as its route. It returns a `Break` for each problem that makes requests fail
+there even without a disruption.
+"""
 
 from __future__ import annotations
 
@@ -71,10 +75,8 @@ class Paths:
 def trace_requests(snapshot: Snapshot, graph: DependencyGraph) -> Paths:
     """Return what is broken now on the way to each Service, in all namespaces. `Unreadable` is never raised.
 
-    A hop is a function that checks one step of a request, such as its route or a NetworkPolicy, and returns a break for
-    each thing that makes requests fail there. Hops check each Service, each request to it, each serving workload and
-    each call to a host outside the cluster. If a hop cannot read what it needs, the reason is recorded in
-    `Paths.unread`.
+    Hops check each Service, each request to it, each serving workload and each call to a host outside the cluster. If a
+    hop cannot read what it needs, the reason is recorded in `Paths.unread`.
     """
     requests = requests_by_service(snapshot, graph)
     unread: dict[str, None] = {}
@@ -133,13 +135,20 @@ def _endless_waits(snapshot: Snapshot, graph: DependencyGraph) -> Iterator[Break
 
 
 def _with_anonymous(service: Service, requests: Mapping[str, Sequence[Request]]) -> Sequence[Request]:
+    """Return the known requests to the Service, after one that stands for any client."""
     known = requests.get(service.reference, ())
-    if serves_only_metrics(service):  # only a monitoring system would miss it, and nothing shows that there is one
+    # Only a monitoring system would call a Service for metrics, and nothing shows that there is one.
+    if serves_only_metrics(service):
         return known
     return [Request(Origin.ANYWHERE, service, client_ports(service)), *known]
 
 
 def _trace(request: Request, breaks: Sequence[Break]) -> Trace:
+    """Return the request with the breaks that apply to its ports, and the most certain one that stops it entirely.
+
+    A `partial` break lets some requests through. A break of one port stops the request only if all of its ports are
+    broken.
+    """
     met = [break_ for break_ in breaks if break_.port is None or break_.port in request.ports]
     dead_ports = [break_.port for break_ in met if not break_.partial]
     has_open_port = any(port not in dead_ports for port in request.ports)
@@ -148,7 +157,7 @@ def _trace(request: Request, breaks: Sequence[Break]) -> Trace:
 
 
 def _may_exist(found: Break, snapshot: Snapshot) -> bool:
-    """Return whether the object that a break misses could be in a part of the input that was not read."""
+    """Return whether the object that a break reports as missing could be in a part of the input that was not read."""
     if found.missing is None:
         return False
     models, namespace = found.missing

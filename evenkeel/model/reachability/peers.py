@@ -115,9 +115,10 @@ def match_peer(snapshot: Snapshot, rule: NetworkPolicyPeer, own: Peer, peer: Pee
 
 
 def _match_unseen_controller(rule: NetworkPolicyPeer, own: Peer) -> Match:
-    """Its namespace, labels and addresses are unknown, so only a rule for all pods or all addresses admits it.
+    """Return whether a rule of the policy for `own` admits an ingress controller whose pods are not in the input.
 
-    The result is NO for a rule that admits only the pods' own namespace, where a controller is rarely installed.
+    Its namespace, labels and addresses are unknown, so only a rule for all pods or all addresses is taken to admit it.
+    The result is NO for a rule that admits only the namespace of `own`, where a controller is rarely installed.
     """
     if (block := rule.ip_block) is not None:
         return Match.LIKELY if block.cidr.endswith("/0") and not block.except_ else Match.UNLIKELY
@@ -224,6 +225,7 @@ def _terms(selector: LabelSelector) -> set[str]:
 
 
 def _has_unknown_terms(selector: LabelSelector) -> bool:
+    """Return whether the selector has a placeholder or redacted value, or a label that controllers add at run time."""
     values = [*(selector.match_labels or {}).values()]
     values += (value for expression in selector.match_expressions or () for value in expression.values or ())
     return any(is_placeholder(v) or is_redacted(v) for v in values) or bool(CONTROLLER_ADDED_LABELS & _keys(selector))

@@ -113,7 +113,8 @@ class Policies:
     def may_deny(self, own: Peer, direction: Direction, decision: Decision) -> Object | None:
         """Return a policy of a network plugin that may refuse a connection that the pods' NetworkPolicies allow.
 
-        Cilium's rules add to those of NetworkPolicies unless they deny, but isolate a pod that has none.
+        A policy may do so if its spec is not known, or if it has a deny rule. One that only allows some traffic also
+        denies the rest, but this matters only if no NetworkPolicy isolates the pods already (`decision.policies`).
 
         Source: Cilium documentation, "Policy Enforcement Modes" and "Deny Policies".
         """
@@ -124,6 +125,7 @@ class Policies:
             actions = {text(rule, "action") for rule in rules}
             if "Deny" in actions or mappings(policy.spec, f"{direction.lower()}Deny"):
                 return policy
+            # A policy with a `subject`, such as an AdminNetworkPolicy, does not deny what it leaves out.
             if not decision.policies and "subject" not in policy.spec and not any(map(_allows_everything, rules)):
                 return policy
         return None
@@ -135,6 +137,11 @@ class Policies:
                     yield policy
 
     def _may_apply(self, spec: dict[str, Any], own: Peer, direction: Direction) -> bool:
+        """Return whether the spec of a network plugin's policy may apply to the pods `own` in this direction.
+
+        A policy for nodes does not. One without `types` or egress rules applies to ingress. Labels that begin with
+        `io.` are left out of its selector, because the pods do not carry them.
+        """
         if not spec:
             return True  # Cilium also has `specs`, which is not read
         field = direction.lower()

@@ -82,6 +82,7 @@ class Placement:
         domains = self.node_count_by_domain(spec, topology_key)
         if domains.total() < len(self.eligible_nodes(spec)):
             return PodCapacity(None, None)  # a node without the label accepts any number of pods
+        # A node failure takes a whole domain away only if some domain has a single node.
         failed_domains = 1 if 1 in domains.values() else 0
         return PodCapacity(len(domains), len(domains) - failed_domains)
 
@@ -95,6 +96,7 @@ class Placement:
         """
         domains = self.node_count_by_domain(spec, constraint.topology_key)
         eligible_domains = self._eligible_domain_count(spec, constraint)
+        # A node failure takes a whole domain away only if some domain has a single node.
         failed_domains = 1 if 1 in domains.values() else 0
         ignored_domains = failed_domains if constraint.node_taints_policy == "Honor" else 0
 

@@ -240,6 +240,10 @@ def _container_amounts(container: Container, limits: bool) -> ResourceList:
 
 
 def _pod_level_amounts(resources: Resources, containers: ResourceList, limits: bool) -> ResourceList:
+    """Return the containers' totals, overridden by the pod-level limits or requests.
+
+    A pod-level limit is also the default request for a resource that nothing requests.
+    """
     if limits:
         return containers | parse_resources(resources.limits)
     return parse_resources(resources.limits) | containers | parse_resources(resources.requests)

@@ -43,7 +43,11 @@ def find_preemption(pod: PodInfo, state: ClusterState, violating: BudgetCheck, r
 
 
 def _select_victims(pod: PodInfo, node: NodeInfo, state: ClusterState, violating: BudgetCheck) -> Preemption | None:
-    """Remove all pods of lower priority, then put back as many as possible, the most important first."""
+    """Return the pods to delete from the node so that `pod` fits, or None if preemption does not help there.
+
+    All pods of lower priority are removed, and then as many as possible are put back. Those that a PodDisruptionBudget
+    protects go back first, and then those with the highest priority. The state is not changed.
+    """
     lower = [other for other in node.pods if other.info.priority < pod.priority]
     if not lower:
         return None

@@ -109,7 +109,11 @@ def fits(pod: PodInfo, node: NodeInfo, state: ClusterState) -> bool:
 
 
 def select_node(pod: PodInfo, state: ClusterState, random: Random) -> Decision:
-    """Return the node to which kube-scheduler would bind the pod. The state is not changed."""
+    """Return the node to which kube-scheduler would bind the pod. The state is not changed.
+
+    In a small pool all feasible nodes are scored, and in a large pool only a sample. The decision is `contested` if the
+    other pods leave so little choice that another placement of them could change the result.
+    """
     candidates = candidate_nodes(pod, state)
     filters = Filters(pod, state)
     if len(candidates) <= SMALL_POOL:
@@ -143,7 +147,11 @@ def first_fit(pod: PodInfo, state: ClusterState, random: Random) -> NodeInfo | N
 
 
 def _search_order(pod: PodInfo, state: ClusterState, random: Random) -> Iterator[NodeInfo]:
-    """Yield the nodes of a large pool: some from a random position, and then all that could be feasible."""
+    """Yield the nodes of a large pool in the order in which to try them.
+
+    A few candidates from a random position come first, because one of them usually fits. Then come the nodes that have
+    room, zone by zone, without the zones that a plugin rules out. Nodes without a zone come last.
+    """
     first = dict.fromkeys(islice(from_random_start(candidate_nodes(pod, state), random), 2 * SAMPLE_SIZE))
     yield from first
     excluded = {zone for plugin in PLUGINS if plugin.excluded_zones for zone in plugin.excluded_zones(pod, state)}
@@ -154,6 +162,7 @@ def _search_order(pod: PodInfo, state: ClusterState, random: Random) -> Iterator
 
 
 def _vacancies(pod: PodInfo, state: ClusterState) -> Vacancies:
+    """Return the index of the nodes with room for such a pod. Pods with the same constraints and requests share it."""
     key = Vacancies, pod.node_constraints, msgspec.json.encode((pod.spec.tolerations, pod.requests))
     if key not in state.cache:
         passes = _test(pod, state, _OF_ONE_NODE)

@@ -97,6 +97,7 @@ def is_kept_on_one_node(workload: Workload) -> bool:
 
 
 def _selects_only(term: PodAffinityTerm, workload: Workload) -> bool:
+    """Return whether the term selects this workload's pods, and those of no other workload in its namespace."""
     if term.label_selector is None or not _includes_own_namespace(term, workload):
         return False
     index = workload.snapshot.derive(workloads_by_labels)

@@ -54,6 +54,9 @@ class ClusterState:
     """Nodes and bound pods, with the indexes that the scheduler's plugins need.
 
     Changes that are made inside `transaction` are rolled back when it ends.
+
+    In a transaction, each change appends its reversal to `_undo`. A node is "opened" when it is added, is changed or
+    loses a pod, because it may then fit a pod that it did not fit before.
     """
 
     def __init__(self, nodes: Iterable[NodeInfo]) -> None:
@@ -149,6 +152,7 @@ class ClusterState:
             self._undo.append(partial(self._drop_last_node, node))
 
     def _drop_last_node(self, node: NodeInfo) -> None:
+        """Undo `add_node`. Changes are undone in reverse order, so the node is last in each list that has it."""
         node.removed = True  # for the indexes that still have it
         del self.nodes[node.name], self._opened_at[node]
         for _, nodes in self._selections.values():
@@ -176,19 +180,31 @@ class ClusterState:
         return takewhile(lambda node: self._opened_at[node] > openings, reversed(self._opened_at))
 
     def nodes_where(self, key: object, new_test: Callable[[], Callable[[NodeInfo], bool]]) -> Sequence[NodeInfo]:
-        """Return the nodes, including removed ones, that pass a test of their labels. It is made once for each key."""
+        """Return the nodes, including removed ones, that pass a test of their labels.
+
+        The result is cached under `key`, and `new_test` is called to build the test only the first time.
+        """
         if key not in self._selections:
             test = new_test()
             self._selections[key] = test, list(filter(test, self.nodes.values()))
         return self._selections[key][1]
 
     def _keep_order(self, pods: dict[Pod, Any]) -> None:
-        """A rollback binds pods again in another order, which would change the outcome of later simulations."""
+        """Make the transaction's rollback restore the present order of this dictionary.
+
+        A rollback binds pods again in another order, which would change the outcome of later simulations. Its steps run
+        in reverse, so the dictionary is first cleared and then refilled from the copy.
+        """
         if self._undo is not None and id(pods) not in self._order_kept:
             self._order_kept.add(id(pods))
             self._undo += [partial(pods.update, pods.copy()), pods.clear]
 
     def _index(self, info: PodInfo) -> None:
+        """Add a new kind of pod to the indexes by label, by claim and by anti-affinity term.
+
+        An empty namespace or label in a key stands for any. A term is filed under just one of the labels that it
+        requires, because every pod that it matches has that label.
+        """
         self._bound[info] = {}
         self._namespaces.add(info.namespace)
         self.lowest_priority = min(self.lowest_priority, info.priority)
@@ -205,6 +221,7 @@ class ClusterState:
         """Yield the bound pods that the term selects, including terminating ones, each with its node."""
         labels = term.required_labels.items() or [("", "")]
         for namespace in term.namespaces if term.namespace_selector is None else self._namespaces:
+            # A selected pod has all required labels, so it is enough to search the pods with the rarest one.
             candidates = min((self._by_label.get((namespace, key, value), ()) for key, value in labels), key=len)
             for info in candidates:
                 if term.matches(info):

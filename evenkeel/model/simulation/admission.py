@@ -16,7 +16,11 @@ from evenkeel.model.simulation.timeline import Obstacle, ObstacleKind
 
 
 class Admission:
-    """The state of admission in one simulation. `assume_worst` decides what a webhook's CEL conditions say."""
+    """The state of admission in one simulation.
+
+    `assume_worst()` decides what may go either way, such as whether a webhook's CEL conditions match. It is true only
+    in the pessimistic runs of a simulation.
+    """
 
     def __init__(self, cluster: Cluster, endpoints: Endpoints, assume_worst: Callable[[], bool]) -> None:
         self._cluster = cluster
@@ -66,7 +70,11 @@ class Admission:
         return None
 
     def _is_down(self, backend: Backend) -> bool:
-        """Return whether a webhook fails. With only terminating pods, that depends on how the API server reaches it."""
+        """Return whether calls to a webhook fail.
+
+        If it has only terminating pods, that depends on how the API server reaches it, so it fails only in the worst
+        case.
+        """
         if not self._endpoints.can_answer(backend, self._assume_worst):
             return True
         return not self._endpoints.has_ready_pod(backend) and self._assume_worst()

@@ -1,4 +1,7 @@
-"""Models two features of cloud clusters: spot instances, and nodes that are provisioned on demand."""
+"""Models two features of cloud clusters: spot instances, and nodes that are provisioned on demand.
+
+`assume_worst()` stands for something that may go either way. It is true only in the pessimistic runs of a simulation.
+"""
 
 from __future__ import annotations
 
@@ -51,7 +54,7 @@ def is_spot(node: NodeInfo) -> bool:
 
 
 def provision(simulation: Simulation, like: NodeInfo) -> NodeInfo:
-    """Add a node with the labels, taints and resources of `like`, less the requests of its DaemonSet pods."""
+    """Add and return a new node like `like`, on which copies of its DaemonSet and static pods already take up room."""
     node = copy_of(like, f"new-node-{len(simulation.state.nodes)}", {})
     simulation.state.add_node(node)
     for pod in pods_on(like):
@@ -138,7 +141,8 @@ def _group_can_grow(
     added_count = sum(possible_groups(node, autoscaler.groups) == groups for node in added)
     if added_count < min(group.headroom for group in groups):
         return True
-    # The node may be in one of the groups that have room, and a cloud may replace a failed node of a full group.
+    # It is uncertain whether the node is in one of the groups with room, and whether the cloud replaces a failed node
+    # of a full group. The group therefore grows further only in the optimistic runs.
     failed_count = sum(possible_groups(node, autoscaler.groups) == groups for node in simulation.failed_nodes)
     return added_count < failed_count + sum(group.headroom for group in groups) and not simulation.assume_worst()
 

@@ -1,5 +1,9 @@
 """`kubectl drain` and the eviction API.
 
+A `Process` yields each condition that it waits for. In a drain or a rollout, the `yield` gives False if the simulation
+runs out of events before the condition holds. `assume_worst()` stands for something that may go either way. It is true
+only in the pessimistic runs of a simulation.
+
 Source: Kubernetes documentation, "Safely Drain a Node" and "API-initiated Eviction".
 """
 
@@ -48,6 +52,8 @@ def drain(
         simulation.controller_for(pod.owner).on_cordon(simulation, pod)
     is_overdue: dict[SimulatedPod, Condition] = {}
     while refusals := [refusal for pod in pods if (refusal := _evict(simulation, pod, own_refusal))]:
+        # These owners now depend on a new pod becoming Ready. If the order of the evictions matters, `contested` has
+        # other orders simulated too.
         timeline.awaited.update(refusal.pod.owner for refusal in refusals)
         timeline.contested = timeline.contested or _order_matters(simulation, refusals)
         if deadline is not None and not is_overdue:
@@ -93,6 +99,7 @@ def empty(
 
 
 def _end_termination(simulation: Simulation, pods: Sequence[SimulatedPod], deadline: Deadline) -> None:
+    """Handle pods that are still terminating at the deadline: record them as blocking the drain, or end them now."""
     for pod in pods:
         if deadline.action is AtDeadline.GIVE_UP:
             obstacle = Obstacle(ObstacleKind.SLOW_TERMINATION, pod, deadline=deadline)
@@ -103,22 +110,32 @@ def _end_termination(simulation: Simulation, pods: Sequence[SimulatedPod], deadl
 
 
 def _stop_retrying(simulation: Simulation, refusal: Obstacle) -> None:
+    """Apply the deadline's action to a pod whose eviction is still refused.
+
+    Without a deadline, or if the provider gives up, the pod's owner is recorded as blocked. With POSTPONE, nothing
+    happens. Otherwise the pod is deleted or killed despite the refusal.
+    """
     action = refusal.deadline.action if refusal.deadline else AtDeadline.GIVE_UP
     if action is AtDeadline.GIVE_UP:
         simulation.timeline.blocked.setdefault(refusal.pod.owner, refusal)
-        if refusal.deadline:  # the node is uncordoned next, and may then take the pod that the budget waited for
+        # Record now why a replacement is unschedulable. The node is uncordoned next, and the pod may then fit.
+        if refusal.deadline:
             simulation.explain_unschedulable(refusal.pod.owner)
     elif action is not AtDeadline.POSTPONE:
         simulation.timeline.forced.setdefault(refusal.pod.owner, refusal)
         graceful = action is AtDeadline.DELETE
         simulation.delete(refusal.pod, Trigger.EVICTED if graceful else Trigger.KILLED, graceful=graceful)
-        # Its budget is overruled, so only its preStop hook would bridge a wait whose length is not certain.
+        # Only the pod's preStop hook could keep it serving until a replacement is Ready, and it is not known how long
+        # that takes. In the worst case, the pod therefore stops at once.
         if refusal.deadline and refusal.deadline.includes_grace and simulation.assume_worst():
             simulation.stop_serving(refusal.pod, Trigger.EVICTED)
 
 
 def _order_matters(simulation: Simulation, refusals: Sequence[Obstacle]) -> bool:
-    """Return whether another pod could have used up the disruptions that a refused one needed."""
+    """Return whether a different pod under the same budget has already left, so that the order may matter.
+
+    That pod may have used up the disruption that a refused pod needed. Pods with the same `info` are interchangeable.
+    """
     refused = {refusal.budget: refusal.pod for refusal in refusals}
     return any(
         budget in refused and move.pod.info is not refused[budget].info

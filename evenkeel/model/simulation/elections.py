@@ -91,6 +91,7 @@ def other_members(workload: Workload) -> list[Workload]:
     Raises:
         Unreadable: The ConfigMaps could not be read.
     """
+    # A list of members has the address of each StatefulSet's first pod, such as `db-0.db-headless`.
     listed = set(re.findall(r"(?<![\w-])([a-z0-9-]{1,63})-0\.", configuration_text(workload)))
     if workload.name not in listed or len(listed) < 2:
         return []

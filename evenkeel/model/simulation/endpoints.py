@@ -1,4 +1,8 @@
-"""Counts the pods that serve each backend while a simulation runs."""
+"""Counts the pods that serve each backend while a simulation runs.
+
+A backend is the set of pods behind the same Services. A pod is SERVING, FAILING its requests, or DRAINING, which means
+that it is terminating and gets requests only while no other pod is Ready.
+"""
 
 from __future__ import annotations
 
@@ -43,6 +47,7 @@ class Endpoints:
         )
 
     def _all_up(self, backend: Backend, *, certain_only: bool) -> bool:
+        """Return whether the backend and its transitive dependencies are up. `certain_only` skips the inferred ones."""
         pending = [backend]
         seen = {backend}
         while pending:
@@ -55,7 +60,7 @@ class Endpoints:
         return True
 
     def apply(self, change: EndpointChange, backends: Iterable[Backend]) -> None:
-        """Apply the change of one pod to these backends."""
+        """Record one pod's change of traffic for these backends, and update which of them are short of pods."""
         old = change.old
         new = change.new
         for backend in backends:
@@ -73,6 +78,8 @@ class Endpoints:
                 self._below_required.discard(backend)
                 continue
             self._below_required.add(backend)
-            if draining:  # the replacement races against the end of the old pod
+            # The backend now relies on a terminating pod, so the outcome depends on whether the replacement is Ready in
+            # time (`awaited`), and other timings must be simulated too (`contested`).
+            if draining:
                 self._timeline.contested = True
                 self._timeline.awaited.add(change.pod.owner)

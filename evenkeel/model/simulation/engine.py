@@ -87,6 +87,9 @@ class Simulation(PodTracker):
 
     Variant 0 is the nominal one. Others order simultaneous events differently, and odd ones are also pessimistic about
     races. Unless it is `exhaustive`, the run ends as soon as nothing that may still happen can affect a service.
+
+    `operations` are the drains, rollouts and upgrades that are under way. Setting `timeline.contested` says that the
+    outcome may depend on chance, so that other variants are simulated too.
     """
 
     def __init__(
@@ -111,7 +114,9 @@ class Simulation(PodTracker):
             self.explain_unschedulable()
             if not self.operations:
                 break
-            self.resume(next(reversed(self.operations)), False)  # an earlier one may be waiting for it
+            # No event is left, so what the operations wait for will never happen. Tell only the newest one, because an
+            # older one may be waiting for it to end.
+            self.resume(next(reversed(self.operations)), False)
         return self.timeline
 
     def _reconcile(self) -> bool:
@@ -120,6 +125,7 @@ class Simulation(PodTracker):
         while revision != self.revision:
             revision = self.revision
             self.resume_ready_processes()
+            # End the run early if no operation is under way and no service is disrupted.
             if not (self.exhaustive or self.operations or self.endpoints.disrupted):
                 return False
             if self._requested:
@@ -144,10 +150,15 @@ class Simulation(PodTracker):
             self.timeline.obstacles[obstacle.pod.owner] = obstacle
 
     def create(self, like: SimulatedPod, info: PodInfo | None = None, *, name: str = "") -> SimulatedPod:
-        """Request a pod with the owner and role of `like`. It is retried until it is admitted."""
+        """Request a pod with the owner and role of `like`. It is retried until it is admitted.
+
+        The role is the Services (`backends`) and budgets that select the pod. A pod with another `info` belongs to a
+        new revision, and does not join the Services that select the old one.
+        """
         info = info or like.replacement_info
         role = self.status(like)
         name = name or f"{like.owner.name}-new-{len(self._pods)}"
+        # The start order "~" sorts after every timestamp, so the pod counts as the newest.
         pod = SimulatedPod(name, info, "~", owner=like.owner, lifecycle=like.lifecycle, replacement_info=info)
         same_revision = info is like.replacement_info
         backends = tuple(backend for backend in role.backends if same_revision or not backend.selects_revision)
@@ -196,6 +207,8 @@ class Simulation(PodTracker):
         if (node := status.node) is not None:
             self.state.unbind(pod)
             self.queue.retry_related(pod.info)
+            # Room on a cordoned or failed node helps no other pod. An anti-affinity or a ReadWriteOncePod claim may
+            # have kept pods off other nodes too.
             exclusive = pod.info.anti_affinity or any(claim.single_pod for claim in pod.info.claims)
             if exclusive or not (node.cordoned or node in self.failed_nodes):
                 self.retry_unschedulable(node)
@@ -252,12 +265,14 @@ class Simulation(PodTracker):
             status.victims = preemption.victims
         if node is None:
             self.queue.mark_unschedulable(pod)
-            if pod.info.affinity and not status.flushed:  # the scheduler may overlook the change that it waits for
+            # The scheduler may overlook the change that a pod affinity waits for, so plan its periodic retry, once.
+            if pod.info.affinity and not status.flushed:
                 status.flushed = True
                 self.after(FLUSH_S, partial(self._flush, pod))
             self.notify()
             return False
-        self.state.bind(pod, node)  # while victims terminate, this stands for the nomination
+        # A preempting pod is bound at once, which reserves its room. It starts only after its victims are gone.
+        self.state.bind(pod, node)
         status.phase = Phase.BOUND
         status.node = node
         if status.move is not None:
@@ -294,7 +309,10 @@ class Simulation(PodTracker):
         return True
 
     def _volume_attached_elsewhere(self, pod: SimulatedPod) -> Obstacle | None:
-        """Return the ReadWriteOnce claim that a pod on another node holds, or None.
+        """Return an obstacle if a pod on another node still holds one of this pod's ReadWriteOnce claims, or else None.
+
+        A pod that has not started (BOUND) holds no volume yet. The obstacle is `by_chance` if the scheduler could also
+        have put this pod on the other pod's node.
 
         Source: Kubernetes documentation, "Persistent Volumes".
         """

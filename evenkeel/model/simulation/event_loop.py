@@ -63,7 +63,11 @@ class EventLoop:
                 self.resume(process, True)
 
     def resume(self, process: Process, outcome: bool | None) -> None:
-        """Run a process up to its next condition. `outcome` is None for its first step."""
+        """Run a process up to the next condition that it yields, or forget it if it ends.
+
+        `outcome` is the result of its last `yield`: True if that condition holds, False if it never will, and None at
+        the start.
+        """
         try:
             condition = self._waiting[process] = next(process) if outcome is None else process.send(outcome)
         except StopIteration:

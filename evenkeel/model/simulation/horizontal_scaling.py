@@ -35,6 +35,11 @@ def react_to_overloads(simulation: Simulation) -> Process:
 
 
 def _scale_up(simulation: Simulation, owner: Owner, backend: Backend, load: Load, scaling: Scaling) -> Process:
+    """Add pods to the owner whenever its autoscaler would, after the autoscaler's delays and within its policies.
+
+    `wanted` is the number of pods at which the whole load meets the CPU target. Overloaded pods cannot use all the CPU
+    that the load needs, so the autoscaler observes only the fraction that the serving pods carry.
+    """
     template = next(pod for pod in owner.pods if pod.ready)
     if template.info.claims:
         return  # each further pod would need a volume of its own

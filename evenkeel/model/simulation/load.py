@@ -85,7 +85,11 @@ class Load:
         return max([self.limited_demand, self.possible_demand, *self.demand_by_node.values()])
 
     def demand_at(self, replicas: int) -> float:
-        """Return the demand if the workload had at least this many pods, which get more of a peak."""
+        """Return the demand if the workload had at least this many pods.
+
+        More pods take a larger share of a peak before the autoscaler adds others, so the demand is scaled to that
+        share.
+        """
         return (
             self.demand / self.share * share_of_peak(self.usage, self.scaling, replicas)
             if self.share < 1

@@ -27,7 +27,11 @@ MIN_UNHEALTHY_NODES = 3
 
 
 def fail_nodes(simulation: Simulation, nodes: Sequence[NodeInfo], deleted_after_s: float = inf) -> None:
-    """Cut the power of the nodes. Their Node objects are deleted `deleted_after_s` seconds later, if ever."""
+    """Cut the power of the nodes. Their Node objects are deleted `deleted_after_s` seconds later, if ever.
+
+    Requests to their pods fail until the control plane marks the nodes unreachable. That never happens if the failure
+    also takes down a control-plane component.
+    """
     cluster = simulation.cluster
     simulation.failed_nodes.update(nodes)
     names = {node.name for node in nodes}
@@ -68,6 +72,10 @@ def delete_node(simulation: Simulation, node: NodeInfo) -> None:
 
 
 def _mark_unreachable(simulation: Simulation, nodes: Sequence[NodeInfo]) -> None:
+    """Taint the failed nodes NoSchedule, and take their pods out of the endpoints.
+
+    The NoExecute taint, which evicts the pods, follows node by node at the eviction rate of each zone.
+    """
     by_zone: dict[str, list[NodeInfo]] = defaultdict(list)
     pods = [pod for node in nodes for pod in pods_on(node)]
     for node in nodes:
@@ -121,10 +129,12 @@ def _unready_count(simulation: Simulation) -> int:
 
 
 def _taint_no_execute(simulation: Simulation, node: NodeInfo) -> None:
+    """Taint the node NoExecute, and evict each of its pods when the pod's toleration ends, if it ever does."""
     simulation.state.add_taint(node, _NO_EXECUTE)
     cluster = simulation.cluster
     for pod in pods_on(node):
         delay_s = eviction_delay_s(pod.info.spec.tolerations, UNREACHABLE, admitted=not cluster.from_manifests)
+        # Manifests lack the default toleration that admission adds, so use the API server's setting for it.
         if cluster.from_manifests and delay_s == DEFAULT_TOLERATION_S:
             delay_s = cluster.timings.default_toleration_s
         if not simulation.controller_for(pod.owner).evictable:
@@ -136,6 +146,7 @@ def _taint_no_execute(simulation: Simulation, node: NodeInfo) -> None:
 
 
 def _evict(simulation: Simulation, pod: SimulatedPod) -> None:
+    """Delete a pod on a failed node. It stays Terminating, so its volumes and quota are freed only after timeouts."""
     simulation.delete(pod, Trigger.NODE_FAILED)
     if pod.info.claims:
         simulation.after(VOLUME_FORCE_DETACH_S, partial(simulation.detach_volumes, pod))

@@ -72,8 +72,9 @@ def stated_labels(spec: Mapping[str, Any]) -> Mapping[str, None]:
 def may_lose_label(key: str, nodes: Sequence[NodeInfo], stated: Mapping[str, str | None] | None) -> bool:
     """Return whether the replacements of a pool's nodes may lack a label that some have, or have another value.
 
-    `stated` has the labels that the pool gives its nodes. If that is not known, a label counts as the pool's if
-    all nodes have it with one value, and a kubelet may set it.
+    Of the labels that Kubernetes or the cloud sets, only those for an image or a version change. `stated` has the
+    labels that the pool gives its nodes, with None for a value that is not checked. If `stated` itself is None, a label
+    is assumed to stay if all nodes have it with one value, and a kubelet is allowed to set it.
     """
     if is_system_label(key, nodes):
         return _VERSION_LABEL.search(key) is not None

@@ -66,7 +66,12 @@ class PodState:
 
 
 class PodTracker(EventLoop):
-    """Keeps the endpoints and PodDisruptionBudgets in step with the pods. `Simulation` adds what moves pods."""
+    """Keeps the endpoints and PodDisruptionBudgets in step with the pods. `Simulation` adds what moves pods.
+
+    Each `variant` is one run of the same disruption with other random choices, and the odd ones are pessimistic. A
+    pod's `generation` increases whenever it is made unready, which cancels the steps that were planned for it. A
+    backend is the set of pods behind the same Services.
+    """
 
     def __init__(self, cluster: Cluster, variant: int, exhaustive: bool) -> None:
         super().__init__()
@@ -86,7 +91,10 @@ class PodTracker(EventLoop):
         return Random(self._variant)
 
     def assume_worst(self) -> bool:
-        """Return whether this variant takes the worse side of something that may go either way."""
+        """Return whether this variant takes the worse side of something that may go either way.
+
+        The call also marks the timeline as `contested`, so that the other variants are simulated too.
+        """
         self.timeline.contested = True
         return self._pessimistic
 
@@ -143,6 +151,7 @@ class PodTracker(EventLoop):
             status.ready_since_s = None
             for budget in status.budgets:
                 self._healthy_change[budget] -= 1
+        # Replacing this pod may still fail requests or preempt other pods, so the simulation must not end early.
         if pod.has_side_effects or self.may_preempt(pod.replacement_info):
             self.exhaustive = True
 
@@ -165,14 +174,16 @@ class PodTracker(EventLoop):
         self._play(pod, pod.lifecycle.on_ready, Trigger.STARTED)
 
     def restart(self, pod: SimulatedPod) -> None:
-        """Start the containers of a pod that is bound to a node."""
+        """Start a bound pod. After its startup time it becomes Ready, unless `_setback` prevents that."""
         status = self.status(pod)
         generation = status.generation
         delay_s = pod.lifecycle.ready_after_s
         if self._pessimistic:
             delay_s = slow_start_s(pod.lifecycle)
             is_awaited = any(self.endpoints.serving(backend) < backend.required for backend in status.backends)
-            if is_awaited and pod.lifecycle.startup_is_assumed:  # nothing shows that a preStop sleep outlasts it
+            # If a service needs this pod and its startup time is only assumed, nothing shows that the old pod's preStop
+            # sleep lasts long enough. Let the start take longer than that pod's termination.
+            if is_awaited and pod.lifecycle.startup_is_assumed:
                 delay_s = max(delay_s, pod.lifecycle.terminates_after_s + SLOW_START_MARGIN_S)
 
         def finish() -> None:
@@ -189,7 +200,11 @@ class PodTracker(EventLoop):
         self.after(delay_s, finish)
 
     def _setback(self, pod: SimulatedPod) -> Obstacle | None:
-        """Return why a pod that has started never serves, or None."""
+        """Return why a pod that has started never serves, or None.
+
+        A pod that comes back sealed or cannot rejoin never serves. A volume with a single copy matters only after a
+        node failure. A cold-start deadlock occurs if no peer is Ready, or too few to form a quorum with this pod.
+        """
         for setback in pod.owner.setbacks:
             is_certain = setback.code in (CauseCode.COMES_BACK_SEALED, CauseCode.CANNOT_REJOIN)
             applies = is_certain
@@ -197,8 +212,8 @@ class PodTracker(EventLoop):
                 move = self.status(pod).move
                 applies = move is not None and move.trigger is Trigger.NODE_FAILED
             elif setback.code is CauseCode.COLD_START_DEADLOCK:
-                peers = sum(self.is_ready(self.latest(peer)) for peer in pod.owner.pods)
-                applies = peers < max([2, *(backend.required for backend in self.status(pod).backends)]) - 1
+                ready_peers = sum(self.is_ready(self.latest(peer)) for peer in pod.owner.pods)
+                applies = ready_peers < max([2, *(backend.required for backend in self.status(pod).backends)]) - 1
             if applies:
                 return Obstacle(ObstacleKind.SETBACK, pod, by_chance=not is_certain, setback=setback)
         return None
@@ -206,6 +221,7 @@ class PodTracker(EventLoop):
     def set_traffic(self, pod: SimulatedPod, traffic: Traffic, trigger: Trigger) -> None:
         """Change what happens to the requests at the pod."""
         status = self.status(pod)
+        # A Ready pod that the load balancer has not registered still gets no traffic, but the timeline must show why.
         if traffic is not status.traffic or trigger is Trigger.NOT_REGISTERED:
             self.endpoints.apply(self._change(pod, status.traffic, traffic, trigger), status.backends)
             status.traffic = traffic
@@ -231,6 +247,7 @@ class PodTracker(EventLoop):
         return EndpointChange(self.now, pod, node.name if node is not None else "", old, new, trigger)
 
     def _play(self, pod: SimulatedPod, steps: Sequence[TrafficStep], trigger: Trigger) -> None:
+        """Apply the first step of the pod's traffic now, and plan each further step for its time."""
         generation = self.status(pod).generation
         self.set_traffic(pod, steps[0].traffic, steps[0].trigger or trigger)
         for step in steps[1:]:

@@ -41,7 +41,7 @@ class Quota:
                 self.free[name] -= amount
 
     def charge_reported_usage(self, quota: ResourceQuota) -> None:
-        """Leave no more free than a cluster's `status.used` does. Admission believes it, even if its pods are gone."""
+        """Lower `free` to what the quota's `status.used` leaves. Admission trusts that field even if it is stale."""
         hard = _amounts(quota.spec, "hard")
         for name, used in _amounts(quota.status, "used").items():
             if name in hard:

@@ -77,11 +77,16 @@ def adapter_for(owner: Owner) -> Controller | None:
 
 
 def controller_for(owner: Owner) -> Controller:
-    """Return the adapter of the owner's operator, or else the built-in controller of its kind."""
+    """Return the adapter of the owner's operator, or else the built-in controller of its kind.
+
+    If the operator has no adapter, the built-in controller still applies to a workload that the operator has created.
+    Where the operator itself creates or updates the pods, the result is a controller that reports this as unknown.
+    """
     if owner.operator is None:
         return _BUILT_IN.get(owner.kind, _UNKNOWN_OPERATOR)
     if adapter := adapter_for(owner):
-        if isinstance(adapter, StatefulSetController) and owner.workload is not None:  # it may be a Deployment
+        # An operator of StatefulSets may also create a Deployment, which needs the built-in controller.
+        if isinstance(adapter, StatefulSetController) and owner.workload is not None:
             built_in = _BUILT_IN.get(type(owner.workload.object).__name__, adapter)
             return adapter if isinstance(built_in, StatefulSetController) else built_in
         return adapter

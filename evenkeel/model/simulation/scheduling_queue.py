@@ -37,6 +37,7 @@ class SchedulingQueue:
         """Set the pod aside until something changes."""
         self.unschedulable[pod] = None
         info = pod.info
+        # If the pod's rules refer to other pods, register it for `retry_related` under the namespace of those pods.
         if terms := [*info.affinity, *info.anti_affinity, *(term for _, term in info.required_spread)]:
             local = all(term.namespaces == (info.namespace,) and term.namespace_selector is None for term in terms)
             self._watching.setdefault(info.namespace if local else _ANY_NAMESPACE, {})[pod] = None

@@ -63,13 +63,18 @@ class Timings:
 
 
 def read_timings(snapshot: Snapshot, profile: Profile) -> Timings:
-    """Return the settings of the snapshot's control plane. Kubernetes' defaults replace those that cannot be read."""
+    """Return the settings of the snapshot's control plane. Kubernetes' defaults replace those that cannot be read.
+
+    If the instances of a component differ, the longest duration and the lowest rate or threshold count.
+    """
     control_plane = ControlPlane(snapshot, profile)
     instances: dict[str, list[dict[str, str]]] = {API_SERVER: [], CONTROLLER_MANAGER: []}
     nodes = set()
     with suppress(Unreadable, NotApplicable):
         instances = {component: list(map(flags, control_plane.pods(component))) for component in instances}
         nodes = {pod.spec.node_name for pod in control_plane.pods(CONTROLLER_MANAGER)}
+    # `nodes` are those on which kube-controller-manager may lead. Its Lease shows one even if no pod is visible, and
+    # the leader may later move to any control-plane node.
     if leader := _lease_holder(snapshot):
         nodes.add(leader)
         with suppress(Unreadable, NotApplicable):

@@ -71,15 +71,16 @@ def names_data_store(name: str) -> bool:
 def possible_elections(image: str) -> tuple[ElectionRules, ...]:
     """Return the elections in which an image may take part. Whether it does depends on their `enabled_by`.
 
-    If its name only suggests a product, as `shop-mongo` does, these are the elections that its settings must confirm.
+    If its name only suggests a product, as `shop-mongo` does, only the elections with an `enabled_by` pattern are
+    returned, because the settings can confirm those. An image may also bundle another product that holds elections.
     """
     if _is_client(image):
         return ()
     product = _suggested_product(image)
     is_certain = product_of(image) is not None
     own = [rules for rules in product.elections if is_certain or rules.enabled_by] if product is not None else []
-    contained = [rules for rules in ELECTIONS.values() if rules.other_images and re.search(rules.other_images, image)]
-    return tuple(dict.fromkeys([*contained, *own]))
+    bundled = [rules for rules in ELECTIONS.values() if rules.other_images and re.search(rules.other_images, image)]
+    return tuple(dict.fromkeys([*bundled, *own]))
 
 
 def search_terms() -> Iterator[str]:

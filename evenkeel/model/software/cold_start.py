@@ -60,6 +60,11 @@ def _names(text: str, host: str) -> bool:
 
 
 def _in_probes(workload: Workload) -> Deadlock | None:
+    """Return the deadlock of a StatefulSet whose pods pass their probes only once they reach their peers, or None.
+
+    The peers are out of reach if the pods are created in order, or if they find each other through a headless Service
+    that lists only Ready pods.
+    """
     if not isinstance(workload.object, StatefulSet):
         return None
     probes = ((c, probe) for _, c in workload.containers for probe in (c.readiness_probe, c.startup_probe))
@@ -68,15 +73,22 @@ def _in_probes(workload: Workload) -> Deadlock | None:
     problem = "can't start from nothing: a pod is Ready only with its peers"
     if _is_ordered(workload):
         return Deadlock(f"{problem}, which are created only after it is Ready", _PARALLEL, "spec.podManagementPolicy")
-    name = workload.object.spec.service_name
-    peers = next((candidate for candidate in workload.services if candidate.name == name and candidate.headless), None)
-    if peers is None or _publishes_unready(peers) or not _names(settings_text(workload), name):
+    service_name = workload.object.spec.service_name
+    peer_service = next(
+        (candidate for candidate in workload.services if candidate.name == service_name and candidate.headless), None
+    )
+    if peer_service is None or _publishes_unready(peer_service) or not _names(settings_text(workload), service_name):
         return None
-    remedy = f"Set publishNotReadyAddresses in {peers.reference}, and give clients another Service"
+    remedy = f"Set publishNotReadyAddresses in {peer_service.reference}, and give clients another Service"
     return Deadlock(f"{problem}, whose names resolve only after they are Ready", remedy, "spec.serviceName")
 
 
 def _in_init_containers(workload: Workload) -> Iterator[Deadlock]:
+    """Yield a deadlock for each init container that waits in a loop for pods of its own workload.
+
+    It may wait for the second pod of an ordered StatefulSet, or for a Service that has only this workload's Ready pods.
+    Sidecars are skipped, because the pod does not wait for them to finish.
+    """
     for index, container in enumerate(workload.spec.init_containers or ()):
         awaited = _awaited(_script(container))
         if not awaited or container.restart_policy == "Always":
@@ -87,6 +99,7 @@ def _in_init_containers(workload: Workload) -> Iterator[Deadlock]:
             yield Deadlock(f"{problem} a pod that is created only after the first is Ready", _PARALLEL, path)
         for service in workload.services:
             host = re.search(rf"(?:\s|//|-\d\.){re.escape(service.name)}(?=[\s:/]|$|\.{workload.namespace}\b)", awaited)
+            # The name of a Service with a cluster IP resolves even if none of its pods is Ready.
             resolves_anyway = not service.headless and re.search(r"nslookup|getent|\bdig\b", awaited)
             if host and not resolves_anyway and not _publishes_unready(service) and _is_alone(workload, service):
                 remedy = "Let the first pod start without its peers"
@@ -106,12 +119,14 @@ def _awaited(script: str) -> str:
 def _has_way_out(script: str, loop: re.Match[str]) -> bool:
     """Return whether the script may skip the loop, or leave it although what it waits for has not happened."""
     before, rest = script[: loop.start()], script[loop.start() : _MAX_SCRIPT_LENGTH]
+    # Cut `rest` off at the `done` that closes this loop.
     depth = 0
     for keyword in re.finditer(r"[;\n]\s{0,100}(do|done)\b", rest):
         depth += 1 if keyword[1] == "do" else -1
         if depth == 0:
             rest = rest[: keyword.end()]
             break
+    # A loop inside an unclosed `if`, `case` or `{` may never be entered.
     is_guarded = any(len(re.findall(start, before)) > len(re.findall(end, before)) for start, end in _BLOCKS)
     return is_guarded or bool(
         _SKIPS_LOOP.search(before) or _SECOND_CONDITION.search(loop[0]) or _LEAVES_LOOP.search(rest)
@@ -119,6 +134,7 @@ def _has_way_out(script: str, loop: re.Match[str]) -> bool:
 
 
 def _is_alone(workload: Workload, service: Service) -> bool:
+    """Return whether no other workload has pods behind the Service."""
     others = (
         neighbor for neighbor in workload.snapshot.derive(all_workloads) if neighbor.namespace == workload.namespace
     )
@@ -140,6 +156,7 @@ def _conditions(workload: Workload) -> Iterator[tuple[str, str]]:
             yield f"{path}.{'args' if container.args else 'command'}", awaited
         for field, probe in (("readinessProbe", container.readiness_probe), ("startupProbe", container.startup_probe)):
             command = " ".join(probe.exec.command or ()) if probe and probe.exec else ""
+            # `|| exit 1` still fails the probe. After any other `||`, `;` or `if`, it may pass without the request.
             command = re.sub(r"\|\|\s*exit [1-9]\d*", "", command)
             if _NETWORK_CLIENT.search(command) and not re.search(r"\|\||;|\bif\b", command):
                 yield f"{path}.{field}", command
@@ -147,7 +164,7 @@ def _conditions(workload: Workload) -> Iterator[tuple[str, str]]:
 
 def _waiting_field(workload: Workload, edge: Edge, services: Mapping[str, Service]) -> str:
     """Return the path of the field that makes a new pod wait for the edge's target, or an empty string."""
-    if edge.at_start:
+    if edge.at_start:  # a new pod is known to start only while the target is up
         return f"{workload.spec_path}.initContainers"
     service = services.get(edge.target)
     if service is None or _publishes_unready(service) or service in workload.services:

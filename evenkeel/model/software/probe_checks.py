@@ -58,6 +58,7 @@ def needs_peers_to_start(workload: Workload, container: Container, probe: Probe 
     """Return whether the probe of a member that restarts alone never succeeds. It raises like `needs_quorum`."""
     product = server_product(container)
     if product is not None and _matches(product.probes.needs_peers, probe, container):
+        # A member that restarts with its data waits for the peers that are recorded in that data.
         remembers_peers = workload.effective_replicas > 1 and has_persistent_mount(workload, container)
         return remembers_peers and re.search(product.probes.clustered_if, settings_text(workload)) is not None
     if product is not None and product.probes.recovery_needs_peers and needs_recovery(container, probe):
@@ -116,7 +117,10 @@ def _matches(pattern: str, probe: Probe | None, container: Container) -> bool:
 
 
 def _depends_on_peers(workload: Workload, product: Product) -> bool:
-    exception = product.probes.starts_alone_if
-    if workload.effective_replicas < 2 or (exception and re.search(exception, settings_text(workload))):
+    """Return whether there are several replicas with an election, and no setting that lets one start alone."""
+    starts_alone_pattern = product.probes.starts_alone_if
+    if workload.effective_replicas < 2 or (
+        starts_alone_pattern and re.search(starts_alone_pattern, settings_text(workload))
+    ):
         return False
     return any(re.search(rules.enabled_by, configuration_text(workload)) for rules in product.elections)

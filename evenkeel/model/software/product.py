@@ -44,11 +44,14 @@ class LeaderLabelRules(_Record, frozen=True):
     value_setting: str = ""
 
     def labels(self, settings: str) -> list[dict[str, str]]:
-        """Return the labels, one of which the leader gets with these settings. There are none if it gets no label."""
-        default = next((key for key, pattern in self.keys if re.search(pattern, settings)), None)
-        if default is None:
+        """Return the labels, one of which the leader gets with these settings.
+
+        The list is empty if the leader gets no label, or if the settings name several different keys for it.
+        """
+        default_key = next((key for key, pattern in self.keys if re.search(pattern, settings)), None)
+        if default_key is None:
             return []
-        keys = _values_of(self.key_setting, settings) or [default]
+        keys = _values_of(self.key_setting, settings) or [default_key]
         values = _values_of(self.value_setting, settings) or self.values
         return [{keys[0]: value} for value in values] if len(keys) == 1 else []
 

@@ -165,6 +165,11 @@ def _are_independent_copies(workload: Workload) -> bool:
 
 
 def _program_signs(workload: Workload) -> Iterator[StateSign]:
+    """Yield each sign of state in the programs that the workload runs.
+
+    A data store counts as state in each pod only if it is the first container or a Service sends requests to it. Unless
+    the workload looks like a proxy, the ports, settings and names of the first container are searched too.
+    """
     containers = workload.spec.containers or []
     images = [program_name(container) for container in containers]
     for position, image in enumerate(images):
@@ -215,7 +220,7 @@ def _is_set_up_as_peers(workload: Workload) -> bool:
 
 
 def _guessed_signs(workload: Workload, container: Container, *, has_shared_storage: bool) -> Iterator[StateSign]:
-    """Yield each sign of state in the ports, settings and names of a container whose image is unknown.
+    """Yield each sign of state in the ports, settings and names of a container, whatever its image.
 
     The second field of a sign, `per_pod`, is false if several pods may well share that state, or do without it.
     """
@@ -256,7 +261,11 @@ def _shared_storage(workload: Workload) -> Iterator[str]:
 
 @cached_per_snapshot
 def _shows_replication(workload: Workload) -> bool:
-    """Return whether an operator manages the pods, they need nothing from each other, or they are set up as peers."""
+    """Return whether there is evidence that the pods replicate their data, or have no need to.
+
+    An operator or the annotation is enough, and so is a program whose copies need nothing from each other. Otherwise,
+    the settings must name the second pod or configure replication, and must not ask for a single node.
+    """
     operator = workload.object.controller
     if operator is not None and operator.kind not in TEMPLATE_OWNERS:
         return True

@@ -51,8 +51,9 @@ def setbacks(workload: Workload) -> tuple[Setback, ...]:
         if deadlock := cold_start.deadlock(workload):
             found.append(Setback(CauseCode.COLD_START_DEADLOCK, *deadlock))
     except Unreadable as error:
+        # A deadlock can't be ruled out, so record a setback that has only a doubt.
         found.append(Setback(CauseCode.COLD_START_DEADLOCK, "", "", "", doubt=str(error)))
-    with suppress(Unreadable):  # LCM-11 is then unknown
+    with suppress(Unreadable):  # the control for such volumes, LCM-11, reports this as unknown
         for problem, path in single_copy_claims(workload):
             remedy = "Copy the data to a volume with three copies on different nodes"
             found.append(Setback(CauseCode.SINGLE_COPY_VOLUME, problem, remedy, path))
@@ -60,15 +61,19 @@ def setbacks(workload: Workload) -> tuple[Setback, ...]:
 
 
 def _of_product(workload: Workload, path: str, container: Container, product: Product) -> Iterator[Setback]:
+    """Yield a setback if a new pod of the product comes back sealed, and one if it comes back without its data.
+
+    Some products refuse a member that has lost its data, unless the settings or scripts let it rejoin.
+    """
     if product.seal is not None:
         yield from _sealed(workload, path, container, product.title, product.seal)
     in_empty_dir = state.data_in_empty_dir(workload, container, product)
     if directory := in_empty_dir or state.data_beside_volume(workload, container, product):
         place = "in an emptyDir" if in_empty_dir else "outside its persistent volumes"
         problem = f"comes back without its data: {product.title} keeps {directory} {place}"
-        rejoin = product.empty_member_rejoins_if
+        rejoin_pattern = product.empty_member_rejoins_if
         is_member = isinstance(workload.object, StatefulSet) and workload.effective_replicas > 1
-        if is_member and rejoin and not re.search(rejoin, _scripts(workload)):
+        if is_member and rejoin_pattern and not re.search(rejoin_pattern, _scripts(workload)):
             problem += ", and refuses a member that has lost it"
             yield Setback(CauseCode.CANNOT_REJOIN, problem, KEEP_DATA, f"{path}.volumeMounts")
         else:

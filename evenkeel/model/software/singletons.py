@@ -112,7 +112,11 @@ def runs_stateless_images(workload: Workload) -> bool:
 
 
 def _by_permissions(predicate: Callable[[Workload], bool], workload: Workload) -> bool:
-    """Evaluate a predicate on RBAC. If roles can't be read, the default service account is assumed to have none."""
+    """Return `predicate(workload)`, for a predicate that needs the workload's RBAC permissions.
+
+    If the roles can't be read, the result is False for a workload that probably has none: it uses the default service
+    account or runs only stateless images, and is not named like a controller. For others, `Unreadable` is raised.
+    """
     try:
         return predicate(workload)
     except Unreadable:

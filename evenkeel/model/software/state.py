@@ -60,10 +60,12 @@ def lacks_persistence(workload: Workload, container: Container, product: Product
         return False
     if not has_trait(program_name(container), Trait.HAS_ROUTERS):
         return True
+    # Such a product also has routers and arbiters, which keep no data. This may be one of them if a workload in the
+    # namespace runs the same image with a persistent volume.
     neighbors = (
         neighbor for neighbor in workload.snapshot.derive(all_workloads) if neighbor.namespace == workload.namespace
     )
-    return not any(  # it may be a router or an arbiter of those that have the data
+    return not any(
         _has_persistent_volume(neighbor) and any(other.image == container.image for _, other in neighbor.containers)
         for neighbor in neighbors
     )
@@ -107,7 +109,10 @@ def data_beside_volume(workload: Workload, container: Container, product: Produc
 
 
 def _has_persistent_volume(workload: Workload) -> bool:
-    """A volume of a type that is not decoded, such as a cloud's disk, is taken to be persistent."""
+    """Return whether the pods have a claim template, or write to a volume that outlives them.
+
+    A volume of a type that is not decoded, such as a cloud's disk, is taken to be persistent.
+    """
     if isinstance(workload.object, StatefulSet) and workload.object.spec.volume_claim_templates:
         return True
     return any(

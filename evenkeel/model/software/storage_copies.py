@@ -32,7 +32,7 @@ _BY_PROVISIONER = {provisioner: system for system in SYSTEMS for provisioner in 
 def single_copy_claims(workload: Workload) -> Iterator[tuple[str, str]]:
     """Yield a description and the field path of each claim whose data has no second copy anywhere.
 
-    One copy is the usual choice for members that each have a volume and replicate their data themselves.
+    A claim template is not reported if several members replicate their data themselves, and so need only one copy each.
 
     Raises:
         Unreadable: The storage classes, the claims or Ceph's pools could not be read.
@@ -58,16 +58,17 @@ def _single_copy_classes(snapshot: Snapshot) -> dict[str, str]:
 
 
 def _why_single_copy(snapshot: Snapshot, storage_class: StorageClass) -> str:
+    """Return why the volumes of a StorageClass have only one copy, or an empty string if nothing shows that."""
     parameters = storage_class.parameters or {}
     if storage_class.provisioner.endswith(".csi.ceph.com"):
         return next(_single_copy_pools(snapshot, parameters), "")
     system = _BY_PROVISIONER.get(storage_class.provisioner)
     if system is None:
         return ""
-    name = next((parameter for parameter in system.parameters if parameter in parameters), None)
-    if name is None:
+    copies_parameter = next((parameter for parameter in system.parameters if parameter in parameters), None)
+    if copies_parameter is None:
         return f"{storage_class.reference} does not set {system.parameters[0]}" if system.default == 1 else ""
-    return f"{storage_class.reference} has {name}: 1" if parameters[name].strip() == "1" else ""
+    return f"{storage_class.reference} has {copies_parameter}: 1" if parameters[copies_parameter].strip() == "1" else ""
 
 
 def _single_copy_pools(snapshot: Snapshot, parameters: dict[str, str]) -> Iterator[str]:

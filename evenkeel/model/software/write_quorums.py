@@ -67,7 +67,9 @@ def redis_sentinel(settings: str, members: int) -> WriteQuorum:
 
 
 def redis_cluster(settings: str, members: int) -> WriteQuorum:
-    """Return all members if some shard has no replica, because the cluster stops when a hash slot is not served.
+    """Return all members if some shard has no replica to spare, and otherwise a majority.
+
+    The whole cluster stops when a hash slot is not served.
 
     Source: Redis documentation, "Scale with Redis Cluster".
     """

@@ -93,6 +93,7 @@ def _group_by_fault(runs: Iterable[Run]) -> list[TestedFault]:
 
 
 def _tested_fault(experiments: list[Experiment]) -> TestedFault:
+    """Return the experiments with their worst application target, and the worst other outage that has a limit."""
     targets = [target for experiment in experiments for target in experiment.targets if target.requests]
     others = [
         target

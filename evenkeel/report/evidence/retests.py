@@ -39,7 +39,8 @@ def failures(runs: Iterable[Run]) -> list[Failure]:
                 still_open[point.subject].runs.append(run)
             elif point.verdict in (Verdict.PASS, Verdict.ADVICE) and point.subject in still_open:
                 still_open.pop(point.subject).retest = run
-        # A file that could not be collected is tested again when one of its tests passes.
+        # A failed pytest test is recorded as a control, but a passed one only in `passed_tests`. A file that could not
+        # be collected passes its retest when one of its tests passes.
         for name in {*run.passed_tests, *(test.partition("::")[0] for test in run.passed_tests)}:
             failure = still_open.get(TrackedSubject(Kind.CONTROL, name))
             if failure is not None and failure.runs[-1] is not run:

@@ -58,7 +58,8 @@ def _report(namespace: str, results: list[Object], run: Run) -> Object:
     results.sort(key=lambda result: WORST_FIRST.index(result["result"]))
     timestamp = {"seconds": int(parse_timestamp(run.finished or run.started).timestamp()), "nanos": 0}
     metadata: Object = {"name": "evenkeel", "labels": {"app.kubernetes.io/managed-by": "evenkeel"}}
-    if run.cluster.part:  # a team's reports must not replace those of the whole cluster
+    # A run that was narrowed, as with --owner, gets its own name, or it would replace the whole cluster's reports.
+    if run.cluster.part:
         metadata["name"] += f"-{sha256(wording.printable(str(run.cluster.part)).encode()).hexdigest()[:8]}"
     if namespace:
         metadata["namespace"] = namespace

@@ -76,23 +76,27 @@ def latest_shift(values: Sequence[float]) -> Shift | None:
 
 
 def _change_point(values: Sequence[float]) -> int | None:
-    """Return the index at which the values most likely changed, or None."""
+    """Return the index at which the values most likely changed, or None.
+
+    The split whose rank sum has the most extreme z-score wins, if that exceeds the threshold. Otherwise, the first jump
+    does. In both cases, the medians before and after the split must differ enough to matter.
+    """
     if not has_enough_runs(values):
         return None
     ranks = _ranks(values)
     n = len(values)
     best_z = _z_threshold(n)
     best_split = None
-    rank_sum = sum(ranks[MIN_RUNS_BEFORE:])
+    rank_sum_after = sum(ranks[MIN_RUNS_BEFORE:])
     spread = variance(ranks) / n  # zero if all values are equal
     jumps = _jumps(values)
     for split in range(MIN_RUNS_BEFORE, n - MIN_RUNS_AFTER + 1):
-        after = n - split
-        z = (rank_sum - after * (n + 1) / 2) / math.sqrt(after * split * spread) if spread else 0.0
+        runs_after = n - split
+        z = (rank_sum_after - runs_after * (n + 1) / 2) / math.sqrt(runs_after * split * spread) if spread else 0.0
         if (abs(z) > best_z or (best_split is None and jumps[split])) and _is_relevant(values, split):
             best_z = max(best_z, abs(z))
             best_split = split
-        rank_sum -= ranks[split]
+        rank_sum_after -= ranks[split]
     return best_split
 
 

@@ -1,4 +1,7 @@
-"""Computes the trend of each matrix cell, fault, recovery time, control and finding across the runs of a cluster."""
+"""Computes the trend of each matrix cell, fault, recovery time, control and finding across the runs of a cluster.
+
+Each of these is a subject, and its result in one run is a point.
+"""
 
 from __future__ import annotations
 
@@ -156,6 +159,7 @@ def compute_trends(runs: Sequence[Iterable[SubjectResult]]) -> list[Trend]:
             by_subject[point.subject][number] = point
     trends = []
     for subject, series in by_subject.items():
+        # A fixed finding is simply absent, so it counts as passed in each run that evaluated its control without it.
         control = by_subject.get(TrackedSubject(Kind.CONTROL, subject.name)) if subject.kind is Kind.FINDING else None
         if control is not None:
             series = [

@@ -100,10 +100,11 @@ def describe_stability(trend: Trend) -> str:
 def detectable_slowdown(trend: Trend) -> str:
     """Format the smallest slowdown that would be detected within ten runs; empty if there are too few runs."""
     seconds = trend.seconds
+    # After a lasting change, use only the runs since then, if there are enough of them.
     if trend.shift is not None and shift.has_enough_runs(
-        since := seconds[-sum(map(bool, trend.history[trend.shift.first_run_index :])) :]
+        seconds_since_shift := seconds[-sum(map(bool, trend.history[trend.shift.first_run_index :])) :]
     ):
-        seconds = since
+        seconds = seconds_since_shift
     return f"+{duration(shift.min_detectable_slowdown(seconds))}" if shift.has_enough_runs(seconds) else ""
 
 

@@ -1,4 +1,7 @@
-"""Formats the result of `evenkeel audit --base` as text and as Markdown."""
+"""Formats the result of `evenkeel audit --base` as text and as Markdown.
+
+The base is the commit from which the branch started. An environment gates if its failures fail the audit.
+"""
 
 from __future__ import annotations
 
@@ -29,6 +32,7 @@ def distinct_differences(comparison: BaseComparison) -> list[tuple[Difference, l
         for difference in environment.differences:
             message = _NAMESPACE.sub("", difference.message)  # environments often differ only in it
             key = (difference.direction, difference.fails, message, difference.source, transitions(difference))
+            # Equal differences in one environment stay apart: the nth is merged with the nth of each other environment.
             occurrences[key] += 1
             grouped.setdefault((key, occurrences[key]), (difference, []))[1].append(
                 environment.name or environment.base_name or ""
@@ -141,7 +145,7 @@ def _group_by_reason(differences: list[tuple[Difference, list[str]]]) -> list[tu
     """Group the differences that say the same about different subjects, in the same environments."""
     groups: dict[object, tuple[list[Difference], list[str]]] = {}
     for number, (difference, names) in enumerate(differences):
-        predicate = _predicate(difference) or number
+        predicate = _predicate(difference) or number  # the unique number keeps any other message in a group of its own
         key = (
             difference.kind,
             difference.direction,

@@ -86,8 +86,8 @@ def describe_prometheus(experiments: Sequence[Experiment]) -> str:
     text = f"Prometheus confirms the cluster's recovery from {confirmed:,} of {wording.count(len(injected), 'fault')}"
     if contradicted:
         text += f", and disagrees about {join_truncated([fault.fault or fault.name for fault in contradicted])}"
-    if lacking := sum(check.verdict is Verdict.NOT_APPLICABLE for check in recoveries):
-        text += f". It lacks the series for {lacking:,}; the report says which"
+    if without_series := sum(check.verdict is Verdict.NOT_APPLICABLE for check in recoveries):
+        text += f". It lacks the series for {without_series:,}; the report says which"
     return f"{text}."
 
 

@@ -122,7 +122,8 @@ class _Summary:
         self.all_command = all_command
         self.groups = environments.group_by_matrix(run for run in self.runs if rows_of(run))
         self.failures = [] if brief else environments.failures(self.runs)
-        self.failures.sort(key=lambda failure: failure.control.layer != TESTS_LAYER)  # only its finding has the cause
+        # Failed pytest tests come first, because no other section of the summary shows why they failed.
+        self.failures.sort(key=lambda failure: failure.control.layer != TESTS_LAYER)
         self.unknown = [] if brief else _unknown_controls(self.runs)
         self.fixes = merge_fixes(
             {run.cluster.environment: rank_fixes(fixable_rows(run, rows_of(run)), run.controls) for run in self.runs}
@@ -140,7 +141,7 @@ class _Summary:
         chains = matrix_notes.chains(rows_of(first), prefix, limit=None)
         what_if = self._what_if_lines()
         measured = [] if self.brief else measurements.results(first)
-        # The defaults of the control plane's flags are the same for nearly every input.
+        # Leave out the assumed defaults of the control plane's flags, which are the same for nearly every input.
         assumed = [line for line in self.assumptions if not line.startswith("--")]
         found = weaknesses.of_run(first)
         return [
@@ -153,6 +154,7 @@ class _Summary:
             _Section(partial(measurements.print_results, first, measured), len(measured), shown=1, wanted=(5, 8)),
             _Section(self._print_fixes, min(len(self.fixes), 5), shown=1, wanted=(2, 3)),
             *(_notes(title, "-", lines, wanted=(1, 2)) for title, lines in found.remarks.items()),
+            # Each failed control has up to three entries: its title, its first finding and its remedy.
             _Section(self._print_controls, 3 * len(self.failures), wanted=(2, 4)),
             _Section(self._print_unknown_controls, len(self.unknown)),
             _notes("Through dependencies", "-", chains),
@@ -214,7 +216,10 @@ class _Summary:
             console.print("A verdict in parentheses is only reported.", style="dim")
 
     def _print_matrices(self, console: BufferedConsole, count: int) -> None:
-        """Print `count` rows, from the first environment on."""
+        """Print up to `count` rows in all, with one table for each group of environments that have the same matrix.
+
+        With several environments, each table gets its headline, unless the top of the summary has already stated it.
+        """
         shown = []
         for group in self.groups[:MAX_MATRICES]:
             if count <= 0:
@@ -315,6 +320,7 @@ def _unknown_controls(runs: Sequence[Run]) -> list[tuple[str, list[str]]]:
     for run in runs:
         for control in filter(text.is_listed, run.controls):
             if control.verdict is Verdict.UNKNOWN:
+                # The control for the failure matrix would only repeat the reasons of the unknown cells.
                 is_repeated = control.id == MATRIX_CONTROL and any(map(_has_unknown_cell, rows_of(run)))
                 reason = "see the cells that were not evaluated" if is_repeated else control.reason
                 by_reason.setdefault(reason, {})[control.id] = None

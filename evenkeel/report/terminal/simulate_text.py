@@ -118,6 +118,10 @@ def _title(prediction: Prediction) -> str:
 
 
 def _upgrade_lines(upgrade: UpgradeSummary | None, limit: int | None) -> Iterator[str]:
+    """Yield lines on an upgrade's first `limit` pools, its duration, the nodes it leaves, and its safe parallelism.
+
+    The safe parallelism is how many nodes can be drained at once without harming more services than one by one.
+    """
     if upgrade is None:
         return
     for pool in upgrade.pools[:limit]:
@@ -147,6 +151,10 @@ def _change_entries(upgrade: UpgradeSummary | None) -> list[Entry]:
 
 
 def _section(heading: str, entries: Sequence[Entry], limit: int | None, total: int = 0) -> list[str]:
+    """Return a heading and the first `limit` entries, and count the others. Without entries, the list is empty.
+
+    `total` is the full number of entries if the caller has already left some out.
+    """
     if not entries:
         return []
     lines = [f"{heading}:"]
@@ -166,16 +174,17 @@ def _blocker_lines(blocker: Blocker) -> Iterator[str]:
 
 
 def _service_lines(service: ServiceImpact, show_all: bool) -> Iterator[str]:
+    """Yield a service's impact and limit, and then the dependencies through which it fails, or else its causes."""
     cell = service.cell
     if not service.in_scope:
-        limit = "outside the policy's scope"
+        limit_phrase = "outside the policy's scope"
     elif cell.allowed_s is None:
-        limit = "the policy sets no limit"
+        limit_phrase = "the policy sets no limit"
     elif cell.waived:
-        limit = f"over the limit of {duration(cell.allowed_s)}, but accepted by a waiver or the baseline"
+        limit_phrase = f"over the limit of {duration(cell.allowed_s)}, but accepted by a waiver or the baseline"
     else:
-        limit = f"{'over' if service.exceeds_limit else 'within'} the limit of {duration(cell.allowed_s)}"
-    yield f"{service.name}: {format_cell(cell)}, {limit}"
+        limit_phrase = f"{'over' if service.exceeds_limit else 'within'} the limit of {duration(cell.allowed_s)}"
+    yield f"{service.name}: {format_cell(cell)}, {limit_phrase}"
     if service.shared and service.name in _SHARED_CONSEQUENCES and cell.is_outage:
         yield _SHARED_CONSEQUENCES[service.name]
     if cell.chain:

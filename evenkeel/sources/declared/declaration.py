@@ -50,7 +50,7 @@ class Declaration:
         ]
 
     def check_covers(self, paths: Sequence[Path]) -> None:
-        """Raise `SourceError` for one of several paths that has no source, and would therefore be ignored."""
+        """If several paths are audited, raise `SourceError` for one without a declared source. It would be ignored."""
         for path in paths if len(paths) > 1 else ():
             if not self.names_within([path]):
                 raise SourceError(f"{path} has no source of an environment; declare it, or audit it by itself")
@@ -105,10 +105,14 @@ def find(paths: Sequence[Path], options: RenderOptions, policy: str = "") -> Dec
 
 
 def repository_of(policy: Path, paths: Sequence[Path], options: RenderOptions) -> Repository:
-    """Return the repository that a policy describes. Without Git, one above the paths shows where its root is."""
+    """Return the repository that a policy describes.
+
+    It is found from the policy's directory if the audited paths are in that directory and `--root` is not given.
+    Without Git, that directory then usually becomes the root. Otherwise it is found from the first path.
+    """
     directory = work_tree.locate(policy.parent)
-    is_above = any(candidate.parent == directory for candidate in policy_file.candidates(paths))
-    return open_repository(directory if is_above and not options.root else paths[0], options)
+    is_above_paths = any(candidate.parent == directory for candidate in policy_file.candidates(paths))
+    return open_repository(directory if is_above_paths and not options.root else paths[0], options)
 
 
 def directory_of(policy: Path, repository: Repository) -> Path:

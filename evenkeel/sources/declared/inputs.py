@@ -45,6 +45,7 @@ def is_within(path: Path, places: set[Path] | frozenset[Path]) -> bool:
 
 
 def _places(repository: Repository, source: DeclaredSource) -> Iterator[Path]:
+    """Yield the paths that one source may read. The root stands for any path, if only rendering could tell which."""
     path, *values = (repository.resolve(repository.root, name) for name in (*source.paths, *source.values))
     yield from (path, *values)
     if source.helmfile or source.flux or files.unrenderable(repository, source):
@@ -68,6 +69,10 @@ def entries(places: Iterable[Path]) -> Iterator[Path]:
 
 
 def _leads_elsewhere(repository: Repository, path: Path) -> bool:
+    """Return whether rendering a path may read other files of the repository that can't be listed in advance.
+
+    That is so for a link, and for a file with a GitOps resource, a chart for Kustomize, or a remote base to fetch.
+    """
     with suppress(SourceError):
         text = plain.read_text(repository, path)
         if mentions_installer(text) or "helmChart" in text or "HelmChartInflation" in text:
@@ -91,7 +96,7 @@ def was_read(file: Path, read: Collection[Path]) -> bool:
 def outside(repository: Repository, environments: Sequence[Environment]) -> list[str]:
     """Return the manifests, charts and overlays that none of the environments reads, relative to the root.
 
-    Links that leave the repository are listed too, and a directory stands for all below it.
+    A directory of which nothing is read is listed instead of its files. Links that leave the repository are listed too.
     This raises nothing, because such files must not affect a verdict.
     """
     read = {path for environment in environments for path in environment.inputs}

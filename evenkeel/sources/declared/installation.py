@@ -120,7 +120,10 @@ class Installation:
 
 
 def _eligible_nodes(manifest: Manifest, nodes: Sequence[Node]) -> list[str]:
-    """If no node fits the pod's spec yet, a hook or a prerequisite may still label one of the workers."""
+    """Return the names of the nodes that a pod spec's node name, selector, affinity and tolerations allow.
+
+    If there is none, return all workers, because a hook or a prerequisite may still label one of them.
+    """
     spec = PodSpec()
     with suppress(msgspec.ValidationError):  # the API server will say what is wrong
         spec = msgspec.convert({key: manifest[key] for key in _PLACEMENT_FIELDS if manifest.get(key)}, PodSpec)
@@ -128,9 +131,9 @@ def _eligible_nodes(manifest: Manifest, nodes: Sequence[Node]) -> list[str]:
     def fits(node: Node) -> bool:
         if spec.node_name:
             return node.name == spec.node_name
-        lasting = [taint for taint in node.spec.taints or () if not taint.key.startswith("node.kubernetes.io/")]
-        lasting += [Taint(key=PREREQUISITE_LABEL, effect="NoSchedule")] if node.is_for_prerequisites else []
-        return matches_node_affinity(node, spec) and all(tolerates(spec.tolerations, taint) for taint in lasting)
+        taints = [taint for taint in node.spec.taints or () if not taint.key.startswith("node.kubernetes.io/")]
+        taints += [Taint(key=PREREQUISITE_LABEL, effect="NoSchedule")] if node.is_for_prerequisites else []
+        return matches_node_affinity(node, spec) and all(tolerates(spec.tolerations, taint) for taint in taints)
 
     return [node.name for node in nodes if fits(node)] or [node.name for node in nodes if not node.control_plane]
 
@@ -193,16 +196,19 @@ def undeclared_services(declaration: Declaration, services: Collection[str]) -> 
 
 
 def _namespaces(steps: Sequence[Step], prerequisites: Sequence[Step]) -> set[str]:
-    """Return the namespaces with containers, or with a custom resource for which an operator may start pods."""
+    """Return the namespaces with containers, or with a custom resource for which an operator may start pods.
+
+    A custom resource does not count in a namespace in which a prerequisite installs anything other than Secrets.
+    """
     documents = [document for step in steps for document in step.documents if document.kind not in KINDS_WITHOUT_PODS]
-    custom = {
+    with_custom_resources = {
         document.namespace for document in documents if "." in document.group and not document.group.endswith(".k8s.io")
     }
-    custom -= {
+    with_custom_resources -= {
         "",
         *(document.namespace for step in prerequisites for document in step.documents if document.kind != "Secret"),
     }
-    return custom | {
+    return with_custom_resources | {
         document.namespace or DEFAULT_NAMESPACE for document in documents if any(containers(document.content))
     }
 
@@ -218,19 +224,27 @@ def _batches(sources: Sequence[DeclaredSource]) -> Iterator[tuple[DeclaredSource
 
 
 def _step(declaration: Declaration, name: str) -> Step:
+    """Return the step that installs the environment `name`, whose sources are one chart or several other sources.
+
+    A chart is installed by Helm, with its installation hooks. In all other cases, the rendered objects are applied
+    without the GitOps resources. That includes a chart that has GitOps resources, has a `destination`, or failed to
+    render.
+    """
     declared = declaration.environments[name]
     rendered = rendering.documents(declaration, name)
     label = rendering.describe(declared)
-    own = [document for document in rendered.documents if not _is_for_gitops(document)]
-    is_plain_chart = declared.sources[0].chart and not declared.destination and len(own) == len(rendered.documents)
-    has_failed = bool(rendered.gaps) and not own  # a chart with only hooks has no documents either
-    if is_plain_chart and not has_failed:
+    without_gitops = [document for document in rendered.documents if not _is_for_gitops(document)]
+    suits_helm = (
+        declared.sources[0].chart and not declared.destination and len(without_gitops) == len(rendered.documents)
+    )
+    has_failed = bool(rendered.gaps) and not without_gitops  # a chart with only hooks has no documents either
+    if suits_helm and not has_failed:
         release = declared_release(declaration.repository, declared.sources[0])
         with_hooks = helm.in_namespace(helm.template(declaration.repository, release).documents, release.namespace)
         with_hooks = [document for document in with_hooks if _is_part_of_installation(document)]
-        if own or declared.has_namespace(release.namespace or DEFAULT_NAMESPACE):
+        if without_gitops or declared.has_namespace(release.namespace or DEFAULT_NAMESPACE):
             return Step(label, with_hooks, rendered.gaps, release)
-    return Step(label, own, rendered.gaps)
+    return Step(label, without_gitops, rendered.gaps)
 
 
 def _is_part_of_installation(document: Document) -> bool:
@@ -239,7 +253,10 @@ def _is_part_of_installation(document: Document) -> bool:
 
 
 def _is_for_gitops(document: Document) -> bool:
-    """Their objects are applied directly. A controller would install another commit, perhaps into a real cluster."""
+    """Return whether the object is for a GitOps controller, and must therefore not be installed on kind.
+
+    A controller would install another commit, perhaps into a real cluster. Evenkeel applies the rendered objects.
+    """
     is_project = (document.group, document.kind) == ("argoproj.io", "AppProject")
     return is_installer(document) or is_project or document.group.endswith(".toolkit.fluxcd.io")
 
@@ -262,6 +279,7 @@ def pod_containers(value: Manifest) -> Iterator[Manifest]:
 def _with_image(
     value: Manifest, key: str = "", parent: Manifest | None = None
 ) -> Iterator[tuple[str, Manifest, Manifest]]:
+    """Yield each nested mapping that has an `image`, as its key in its parent, the mapping, and that parent."""
     if text(value, "kind") in ("ConfigMap", "Secret", "CustomResourceDefinition"):
         return
     if isinstance(value.get("image"), str):

@@ -1,4 +1,8 @@
-"""Renders declared environments as their installers would."""
+"""Renders declared environments as their installers would.
+
+A `Part` holds rendered objects: those of one source, or all those of one cluster. A destination is the name of a
+cluster into which GitOps resources install. `LOCAL`, the empty name, is the cluster that holds those resources.
+"""
 
 from __future__ import annotations
 
@@ -46,9 +50,9 @@ def render(declaration: Declaration, names: Sequence[str]) -> list[Environment]:
 def render_selected(declaration: Declaration, within: Sequence[str], patterns: Sequence[str]) -> list[Environment]:
     """Render the environments named in `within` that match the `--environment` patterns. Errors are as for `render`.
 
-    A user who asks for an environment wants a verdict on it. The result therefore gates the audit, whatever the policy
-    says, in two cases: if patterns were given, or if `within` is only a part of the declaration and none of its
-    environments gates.
+    An environment gates if it can fail the audit. A user who asks for one wants a verdict, so the results gate whatever
+    the policy says in two cases: if patterns were given, or if `within` has only some of the declared environments and
+    none of those gates.
     """
     declared = declaration.environments
     is_asked_for = bool(patterns) or (len(within) < len(declared) and not any(declared[name].gate for name in within))
@@ -98,6 +102,7 @@ class _Renderer:
         )
 
     def documents(self, declared: DeclaredEnvironment) -> Rendered:
+        """Return the manifests and gaps of the environment's destination, without other namespaces' workloads."""
         clusters = self._installed(declared.sources, declared.skip)
         gaps = self._destination_gaps(declared, clusters)
         if (own := clusters.get(declared.destination)) is None:
@@ -122,18 +127,24 @@ class _Renderer:
         return Environment(name, snapshot, inputs=files, read_paths=files)
 
     def _of_manifests(self, name: str, declared: DeclaredEnvironment) -> Environment:
+        """Return the environment of what the sources install in the declared destination and namespaces.
+
+        It also has gaps for what they install elsewhere, if no environment audits that. The files that only an
+        unrendered Helmfile names do not count as read.
+        """
         parts = [self._parts[key] for key in dict.fromkeys(map(repr, declared.sources))]
         clusters = self._installed(declared.sources, declared.skip)
         gaps = [*self._destination_gaps(declared, clusters), *self._unclaimed(declared, clusters)]
-        notes = Part(self._repository, parts[0].path, Rendered(gaps=gaps))
-        own = clusters.get(declared.destination) or Part(self._repository, parts[0].path)
+        only_gaps = Part(self._repository, parts[0].path, Rendered(gaps=gaps))
+        own_cluster = clusters.get(declared.destination) or Part(self._repository, parts[0].path)
         inputs = frozenset(path for part in clusters.values() for path in part.rendered.inputs)
         unrendered = frozenset(path for part in parts if part.is_unrendered_helmfile for path in part.rendered.inputs)
         unrendered -= {path for part in parts if not part.is_unrendered_helmfile for path in part.rendered.inputs}
-        environment = assemble(name, [_within_namespaces(own, declared), notes])
+        environment = assemble(name, [_within_namespaces(own_cluster, declared), only_gaps])
         return replace(environment, inputs=inputs, read_paths=inputs - unrendered, unrendered_paths=unrendered)
 
     def _installed(self, sources: tuple[DeclaredSource, ...], skip: Sequence[str]) -> Mapping[str, Part]:
+        """Return the sources' objects and all that they install, by destination. `skip` names installers to omit."""
         key = repr((sources, skip))
         if key not in self._clusters:
             parts = (self._parts[source_key] for source_key in dict.fromkeys(map(repr, sources)))
@@ -171,12 +182,18 @@ class _Renderer:
                 yield CoverageGap(name=reference, reason=reason, namespaces=(namespace,))
 
     def _destination_gaps(self, declared: DeclaredEnvironment, clusters: Mapping[str, Part]) -> list[CoverageGap]:
-        """Return the gaps that may hide objects of the declared `destination` cluster."""
+        """Return the gaps that may hide objects of a remote `destination`, and one if nothing installs into it.
+
+        A gap in the local cluster may be a GitOps resource that installs into the destination. Such gaps are included,
+        unless an environment that can fail the audit already reports the local cluster of the same sources.
+        """
         if not declared.destination:
             return []
         remote = clusters.keys() - {LOCAL}
-        is_reported = any(other.sources == declared.sources and not other.destination for other in self._gating)
-        gaps = [] if is_reported else list(clusters[LOCAL].rendered.gaps)
+        is_local_cluster_audited = any(
+            other.sources == declared.sources and not other.destination for other in self._gating
+        )
+        gaps = [] if is_local_cluster_audited else list(clusters[LOCAL].rendered.gaps)
         if declared.destination not in remote:
             reason = (
                 f"no GitOps resource installs into it{did_you_mean(declared.destination, remote) if remote else ''}"

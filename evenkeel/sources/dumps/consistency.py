@@ -25,7 +25,11 @@ def missing_owners(snapshot: Snapshot) -> Iterator[Problem]:
 
 
 def workloads_without_pods(snapshot: Snapshot, namespaces: frozenset[str] | None) -> list[Workload]:
-    """Return the workloads whose pods were not dumped. `namespaces` are those whose pods were, or None for all."""
+    """Return the workloads that should have pods, but whose pods were not dumped.
+
+    A workload without pods counts if its status has Ready replicas, or if it is outside `namespaces`. Those are the
+    namespaces whose pods were dumped, or None for all. Any other workload may really have no pods.
+    """
     return [
         workload
         for workload in snapshot.derive(all_workloads)
@@ -49,14 +53,17 @@ def with_their_services(workloads: list[Workload]) -> Iterator[Object]:
 
 
 def wrong_pod_counts(snapshot: Snapshot) -> Iterator[Problem]:
-    """Yield a problem for each workload of which the dump has only some pods, or pods from different times."""
+    """Yield a problem for each workload of which the dump has only some pods, or pods from different times.
+
+    Pods seem to be from different times if they are in several files, and are more than the workload's status counts.
+    """
     for workload in snapshot.derive(all_workloads):
         status = workload.observed_status
         count = len(workload.pods)
         if status is None or not count or not status.replicas:
             continue
-        is_merged = count > status.replicas and len({pod.file for pod in workload.pods}) > 1
-        if is_merged or count < min(status.ready_replicas, workload.replicas):
+        mixes_times = count > status.replicas and len({pod.file for pod in workload.pods}) > 1
+        if mixes_times or count < min(status.ready_replicas, workload.replicas):
             yield pods_problem(workload, f"its status counts {status.replicas} pods, but the dump has {count}")
 
 
@@ -73,13 +80,14 @@ def pods_problem(workload: Workload, message: str) -> Problem:
 
 
 def fill_in_statuses(snapshot: Snapshot) -> None:
-    """Count the pods of each workload whose status was stripped, which would otherwise seem to have none."""
+    """Fill in each empty workload status from the dumped pods. The workload would otherwise seem to have no pods."""
     for workload in snapshot.derive(all_workloads):
         status = workload.observed_status
         if status is not None and status == WorkloadStatus():
-            # Surplus pods in several files may be from different times, which `wrong_pod_counts` must still notice.
-            is_merged = len({pod.file for pod in workload.pods}) > 1 and 0 < workload.replicas < len(workload.pods)
-            status.replicas = status.updated_replicas = workload.replicas if is_merged else len(workload.pods)
+            # Surplus pods in several files may be from different times. The status then gets only the desired count,
+            # so that `wrong_pod_counts` still notices the surplus.
+            mixes_times = len({pod.file for pod in workload.pods}) > 1 and 0 < workload.replicas < len(workload.pods)
+            status.replicas = status.updated_replicas = workload.replicas if mixes_times else len(workload.pods)
             status.ready_replicas = status.available_replicas = len(workload.ready_pods)
             status.observed_generation = workload.object.metadata.generation
 

@@ -115,7 +115,10 @@ def has_every_kind(objects: Objects, has_layout: bool) -> bool:
 
 
 def missing_autoscalers(unreadable: Mapping[type[Object], str], objects: Objects) -> Iterator[Problem]:
-    """Yield a problem if autoscalers are unknown. Each active ScaledObject owns a HorizontalPodAutoscaler."""
+    """Yield a problem if the dump lacks HorizontalPodAutoscalers, or lacks ScaledObjects that may exist.
+
+    Each active ScaledObject owns a HorizontalPodAutoscaler, so they may exist only if one of those has an owner.
+    """
     if HorizontalPodAutoscaler in unreadable:
         yield not_dumped(HorizontalPodAutoscaler)
     elif ScaledObject in unreadable and any(scaler.controller for scaler in objects.get(HorizontalPodAutoscaler, ())):

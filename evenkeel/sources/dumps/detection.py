@@ -138,7 +138,11 @@ def _text_or_empty(file: Path) -> str:
 
 
 def _count_manifests(text: str, pod_count: int) -> int:
-    """Estimate the workloads that were not exported from a cluster. A pod may name two owners without their uid."""
+    """Estimate how many workloads in a text are hand-written, and not exported from a cluster.
+
+    In a text without pods, all are, unless it has a `uid` or `resourceVersion`. In one with pods, each `uid` accounts
+    for one mention of a workload's kind, and each pod for two more, because it may name two owners without a uid.
+    """
     workload_count = len(_WORKLOAD.findall(text))
     if workload_count and not pod_count:
         return 0 if _UID.search(text) or "resourceVersion" in text else workload_count

@@ -76,6 +76,7 @@ def parse(text: str, file: str, path: Path) -> list[Listing]:
     else:
         pieces = split_documents(text.replace(REDACTED, _PLAIN_REDACTED))
         listings = [listing for piece, line in pieces for listing in _yaml_listings(piece, line, file, path)]
+    # Errors don't matter in a file of Events, or in one that shows no sign of Kubernetes objects.
     is_irrelevant = "events" in (path.stem, path.parent.name) or ("metadata" not in text and not _kind_in_path(path))
     return [listing for listing in listings if not listing.problems or not is_irrelevant]
 
@@ -89,7 +90,10 @@ def _json_listings(text: str, file: str, path: Path) -> Iterator[Listing]:
 
 
 def _json_item_lines(text: str, document: JsonValue) -> list[int]:
-    """Return the first line of each item of an indented list."""
+    """Return the line number at which each item of an indented JSON list starts.
+
+    The text is split at each `{` that begins a line with the same indentation as the first item.
+    """
     content = text[document.start : document.end]
     first_item = _JSON_FIRST_ITEM.search(content)
     lines = []
@@ -129,6 +133,7 @@ def _yaml_listings(text: str, first: int, file: str, path: Path) -> Iterator[Lis
 
 
 def _add_yaml_items(listing: Listing, text: str, line: int, file: str) -> None:
+    """Parse the items in `text`, which starts at `line`, one by one into the listing. Unknown kinds are skipped."""
     for item in f"\n{text}".split("\n- ")[1:]:
         item_text = f"  {item}\n"
         kind = _YAML_ITEM_KIND.search(item_text)
@@ -184,6 +189,10 @@ def _kind_in_path(path: Path) -> Kind | None:
 
 
 def _add_object(listing: Listing, raw: Any, file: str, line: int) -> None:
+    """Decode an object into the listing, or add a problem. One without a name or of an unknown kind is skipped.
+
+    An item of a list may omit its `kind` and `apiVersion`, and then has those of the listing.
+    """
     if not unstructured.text(raw, "metadata.name"):
         return
     listing.newest = max(listing.newest, *_timestamps(raw))

@@ -56,7 +56,10 @@ def read_dump(paths: Sequence[Path], stdin_text: str | None = None) -> Snapshot 
 
 
 def read_files(files: detection.DumpFiles, stdin_text: str | None, name: str) -> Snapshot | None:
-    """Return the cluster called `name` that the files of a possible dump show. See `read_dump`."""
+    """Return the snapshot called `name` of a possible dump, or None if the files don't show a cluster.
+
+    They show one if they have several scheduled pods, or one together with a Node or a list that is not empty.
+    """
     with gc_pause.paused():
         listings = list(_listings(files, stdin_text))
         objects, problems = _distinct_objects(listings)
@@ -194,7 +197,11 @@ def _problem_gap(problem: Problem) -> CoverageGap:
 
 
 def _time_of_dump(listings: Sequence[Listing], objects: coverage.Objects) -> datetime | None:
-    """Return the newest timestamp. Those of Leases come first, which would seem to expire during a long dump."""
+    """Estimate when the dump was taken: at the last renewal of a Lease, or else at the newest timestamp of any object.
+
+    Leases may be dumped long before the other objects, and would then seem expired at the newest timestamp. Their time
+    is therefore preferred, unless it is earlier by `MAX_DUMP_DURATION` or more.
+    """
     newest = max(filter(None, (parse_time(listing.newest) for listing in listings)), default=None)
     renewals = (parse_time(lease.spec.renew_time) for lease in objects.get(Lease, ()) if isinstance(lease, Lease))
     renewed = max(filter(None, renewals), default=None)
@@ -202,7 +209,10 @@ def _time_of_dump(listings: Sequence[Listing], objects: coverage.Objects) -> dat
 
 
 def _facts(name: str, nodes: list[Node], namespaces: frozenset[str] | None) -> dict[str, Any]:
-    """Return what `discovery.read_facts` would. The API server is at least as new as the newest kubelet."""
+    """Return the facts about the cluster, as `discovery.read_facts` does for a live one.
+
+    The newest kubelet's version stands in for that of the API server, which is at least as new.
+    """
     from evenkeel.kube.clusters.discovery import (  # imported late: the clients load slowly
         detect_distribution,
         node_facts,

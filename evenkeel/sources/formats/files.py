@@ -77,6 +77,10 @@ def _declared(repository: Repository, path: Path, declared: DeclaredSource) -> S
 
 
 def _render(repository: Repository, files: list[Path], values: Mapping[str, object]) -> Rendered:
+    """Return the objects in the files, after replacing the placeholders that the declaration's `values` name.
+
+    A key replaces `${KEY}` and `$KEY`. If no file has either of them, it replaces the bare text of the key instead.
+    """
     texts, rendered = plain.read_texts(repository, files)
     quota = sandbox.Quota()
     for key, value in values.items():

@@ -31,7 +31,8 @@ _MAX_RELEASE_NAME_LENGTH = 53
 def find_sources(repository: Repository, directory: Path, file_names: Sequence[str]) -> Iterator[Source]:
     """Yield the chart with the user's values files, or else with its defaults and with each values file beside it.
 
-    The user's `--set` applies on top of each.
+    The user's `--set` applies on top of each. A variant is the name of such a file, like `prod` for `values-prod.yaml`.
+    If a variant may be for production, the defaults need not be complete, and a failure to render them is ignored.
     """
     if "Chart.yaml" not in file_names:
         return
@@ -49,8 +50,8 @@ def find_sources(repository: Repository, directory: Path, file_names: Sequence[s
     variants: dict[str, Path] = {}
     for variant, file in _variant_files(repository, directory, file_names):
         variants[file.relative_to(directory).as_posix() if variant in variants else variant] = file
-    has_values = not all(is_for_linting(variant) or is_pre_production(variant) for variant in variants)
-    yield chart(_render_defaults if has_values else _render_or_advise, [])
+    may_have_production_values = not all(is_for_linting(variant) or is_pre_production(variant) for variant in variants)
+    yield chart(_render_defaults if may_have_production_values else _render_or_advise, [])
     for variant, file in variants.items():
         yield chart(_render_or_advise, [file], variant)
 
@@ -126,7 +127,7 @@ def _overrides_defaults(keys: set[str], default_keys: set[str]) -> bool:
 
 
 def _render_defaults(repository: Repository, chart: Path, files: Sequence[Path]) -> Rendered:
-    """Render a chart that has values for a deployed environment. Its defaults alone need not be complete."""
+    """Render a chart's defaults, or nothing if that fails. The caller knows that other values are deployed."""
     try:
         return render(repository, chart, files)
     except SourceError:
@@ -138,10 +139,15 @@ def _render_or_advise(repository: Repository, chart: Path, files: Sequence[Path]
     try:
         return render(repository, chart, files)
     except SourceError as error:
-        used = _subcharts_elsewhere(repository, chart)
-        # With all their names in the reason, a change that hides another chart in this way has a new gap.
-        left_out = f"; also not evaluated: its subcharts {', '.join(map(repository.label, used))}" if used else ""
-        raise SourceError(f"{error}{_advice(error, files)}{left_out}", used) from None
+        subchart_directories = _subcharts_elsewhere(repository, chart)
+        # These subcharts are passed on as inputs, so they are not audited by themselves. The reason lists them all, so
+        # that a change which adds one to a failing chart shows up as a new gap.
+        left_out = (
+            f"; also not evaluated: its subcharts {', '.join(map(repository.label, subchart_directories))}"
+            if subchart_directories
+            else ""
+        )
+        raise SourceError(f"{error}{_advice(error, files)}{left_out}", subchart_directories) from None
 
 
 def _subcharts_elsewhere(repository: Repository, chart: Path) -> list[Path]:

@@ -39,20 +39,23 @@ def find_sources(repository: Repository, directory: Path, file_names: Sequence[s
 
 
 def _render(repository: Repository, path: Path, variant: str, outline: Outline) -> Rendered:
-    """Render an environment. If that is not possible, the charts still count as installed with other values."""
+    """Render the Helmfile's environment `variant`, or its default one. Return a gap if that is forbidden or fails.
+
+    The gap comes with the Helmfile's charts and values files as inputs, so that they are not audited by themselves.
+    """
     environment = variant or releases.DEFAULT_ENVIRONMENT
     reason = NOT_ALLOWED
     if repository.options.allow_helmfile:
-        # helmfile accepts `default` even where only other environments are declared, and it need not work there.
-        is_implicit = not variant and bool(outline.environments) and environment not in outline.environments
+        # helmfile accepts `default` even if only other environments are declared. A failure is then not a gap.
+        is_undeclared_default = not variant and bool(outline.environments) and environment not in outline.environments
         try:
             rendered = releases.render(repository, path, environment, outline)
         except SourceError as error:
-            if is_implicit:
+            if is_undeclared_default:
                 return Rendered()
             reason = str(error)
         else:
-            return Rendered() if is_implicit and not rendered.documents else rendered
+            return Rendered() if is_undeclared_default and not rendered.documents else rendered
     name = f"{KIND} {repository.label(path)}" + (f" ({variant})" if variant else "")
     gap = CoverageGap(name=name, reason=reason, file=str(path))
     return Rendered(gaps=[gap], inputs=outline.charts | outline.values)

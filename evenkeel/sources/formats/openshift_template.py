@@ -86,7 +86,11 @@ def _render(repository: Repository, file: Path, given: Mapping[str, object]) -> 
 
 
 def _process(template: Manifest, quota: sandbox.Quota, given: Mapping[str, object]) -> Iterator[Manifest]:
-    """Yield the objects of a template. A parameter without a value stays an unknown `${variable}`."""
+    """Yield the objects of a template as `oc process` would, with the `given` parameters overriding the defaults.
+
+    A parameter without a value stays an unknown `${variable}`. An empty default counts as a value only if the parameter
+    is neither required nor generated.
+    """
     values = {
         text(parameter, "name"): text(parameter, "value")
         for parameter in mappings(template, "parameters")
@@ -108,6 +112,8 @@ def _process(template: Manifest, quota: sandbox.Quota, given: Mapping[str, objec
 
 
 def _substitute(value: Any, values: Mapping[str, str], quota: sandbox.Quota) -> Any:
+    """Return `value` with each `${NAME}` replaced at any depth. A whole `${{NAME}}` is parsed as JSON if possible."""
+
     def expand(match: re.Match[str]) -> str:
         result = values.get(match[1], f"${{{match[1]}}}")
         quota.grow(len(result))

@@ -29,7 +29,8 @@ class Data:
 def read_data(reference: Manifest, namespace: str, context: Context) -> Data:
     """Return the data that an entry of `substituteFrom` or `valuesFrom` refers to.
 
-    An optional object that nothing in the repository creates has no entries.
+    If the object is missing, this raises so that the caller retries later. On the last attempt (`context.final`), an
+    optional object counts as empty instead, and a required one may have any keys.
 
     Raises:
         MissingReferenceError: The object may yet be rendered.

@@ -37,7 +37,7 @@ def expand(text: str, lookup: Lookup, *, assume_defaults: bool = False) -> str:
     Raises:
         SourceError: The result exceeds a limit.
     """
-    levels: list[list[str]] = [[]]
+    levels: list[list[str]] = [[]]  # a stack: the output, and then the text so far of each `${` that is still open
     position = 0
     size = 0
     for token in _TOKEN.finditer(text):
@@ -57,6 +57,7 @@ def expand(text: str, lookup: Lookup, *, assume_defaults: bool = False) -> str:
 
 
 def _evaluate(expression: str, lookup: Lookup, assume_defaults: bool) -> str:
+    """Return the value of `expression`, the text between `${` and `}`, or `${name}` if that can't be known."""
     parts = _EXPRESSION.fullmatch(expression)
     if parts is None:
         return f"${{{expression}}}"
@@ -64,6 +65,7 @@ def _evaluate(expression: str, lookup: Lookup, assume_defaults: bool) -> str:
     value = lookup(name)
     if operator in _DEFAULT_OPERATORS and (value is not None or assume_defaults):
         return value or argument
+    # A remaining `${` stands for an unknown value, to which no operator can be applied.
     if value is None or (expression != name and "${" in value + argument):
         return f"${{{name}}}"
     return str(len(value)) if length_prefix else _apply(value, operator, argument)

@@ -72,7 +72,10 @@ def _render(release: Document, chart: Path, values: Values, repository: Reposito
 
 
 def _is_by_version(spec: Manifest) -> bool:
-    """Even of a chart in Git, Flux builds a new artifact only for a new version, unless the strategy is `Revision`."""
+    """Return whether an edit of the chart takes effect only once the chart has a new version.
+
+    That is so even for a chart in Git, unless `reconcileStrategy` is `Revision` or the chart is an ExternalArtifact.
+    """
     is_published = text(spec, "chart.spec.sourceRef.kind") == "HelmRepository"
     follows_files = text(spec, "chart.spec.reconcileStrategy") == "Revision" and not is_published
     return not follows_files and text(spec, "chartRef.kind") != "ExternalArtifact"
@@ -97,6 +100,10 @@ def _locate_chart(release: Document, context: Context) -> tuple[Path, list[Manif
 
 
 def _locate_from_spec(spec: Manifest, owner: Document, context: Context) -> tuple[Path, list[Manifest]]:
+    """Return the chart that a HelmChart spec names, and the merged values of its `valuesFiles`, if it has any.
+
+    These files replace the chart's values.yaml, so the result sets each default that they lack to null.
+    """
     reference = mapping(spec, "sourceRef")
     repository = context.repository
     if text(reference, "kind") == "HelmRepository":

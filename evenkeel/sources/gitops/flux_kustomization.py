@@ -31,9 +31,11 @@ def install(kustomization: Document, context: Context) -> list[Rendered]:
     spec = mapping(kustomization.content, "spec")
     directory = source_directory(mapping(spec, "sourceRef"), kustomization, text(spec, "path"), context)
     if not context.final:
-        read_variables(kustomization, context)  # Waiting for them is cheaper before the build.
+        # Unless this is the last attempt, raise before the slow build if a ConfigMap or Secret with variables is not
+        # rendered yet. The caller retries later.
+        read_variables(kustomization, context)
     built = kustomize.build(context.repository, directory, _overrides(spec, directory) or None)
-    # Many repositories apply the variables once by hand, and from then on with the Kustomization that reads them.
+    # The variables may be among the built objects: many repositories apply that ConfigMap by hand only the first time.
     variables = read_variables(kustomization, replace(context, documents=[*built.documents, *context.documents]))
     return [_without_skipped(apply_common_fields(substitute(built, variables), spec))]
 
@@ -51,6 +53,7 @@ def _without_skipped(rendered: Rendered) -> Rendered:
             for key_and_value in mapping(document.content, f"metadata.{field}").items()
         )
         if key := next((key for key, value in marks if _SKIPPING.get(key) == text(value).lower()), None):
+            # `gap` stands for all that a Flux resource would install, and `own_gap` only for the object itself.
             gap = document.gap if document.group.endswith(".toolkit.fluxcd.io") else document.own_gap
             result.gaps.append(gap(f"Flux does not apply it, because of {key}; audit the cluster"))
         else:

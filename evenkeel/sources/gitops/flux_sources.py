@@ -74,7 +74,13 @@ def _path_in_repository(path: str, owner: Document, repository: Repository) -> s
 
 
 def _require_implied_source(reference: Manifest, path: str, context: Context) -> None:
-    """Raise unless a source that is created outside the repository, as by the Flux Operator, is this repository."""
+    """Raise `SourceError` unless a source that no manifest defines can be taken to be this repository.
+
+    Such a source may be created by a tool such as the Flux Operator. The GitRepository `flux-system` is accepted,
+    unless `path` is missing here and this repository is used under another source name. Any other Git or OCI source is
+    accepted if `path` exists here and is distinctive. Unless it is called `flux-system`, that happens only on the last
+    attempt (`context.final`), because its manifest may yet be rendered.
+    """
     kind = text(reference, "kind")
     is_bootstrap = text(reference, "name") == _BOOTSTRAP_NAME
     if kind == "GitRepository" and is_bootstrap:
@@ -97,6 +103,11 @@ def _has_another_source_name(context: Context) -> bool:
 
 
 def _is_local(source: Document, path: str, context: Context) -> bool:
+    """Return whether `path` in a Flux source is in the repository that is being audited.
+
+    The URL and the path decide. The bootstrap source, `flux-system`, normally names this repository, so it is further
+    evidence if it has been rendered.
+    """
     repository = context.repository
     url = text(source.content, "spec.url")
     # An artifact may be built from any directory, so its root need not be that of the repository.
@@ -106,7 +117,7 @@ def _is_local(source: Document, path: str, context: Context) -> bool:
     if bootstrap is None:
         return is_this_repository(repository, url, path)
     if project_path(text(bootstrap.content, "spec.url")) != project_path(url):
-        # The bootstrap source tells the name of a checkout that has no remote.
+        # The source differs from the bootstrap's repository, so only a matching Git remote shows it to be this one.
         return bool(remote_urls(repository)) and is_this_repository(repository, url, path)
     # `flux bootstrap` commits this file to the repository that it names, which may since have been forked or renamed.
     if bootstrap.location.file.name == BOOTSTRAP_FILE:
@@ -136,7 +147,10 @@ def _artifact_origin(reference: Manifest, namespace: str, path: str, context: Co
 
 
 def _copied_from(operations: list[Manifest], path: Path) -> str:
-    """Return the origin of `path`, such as `@alias/apps/web`, if one operation copies it as a whole."""
+    """Return the path, such as `@alias/apps/web`, from which the copy operations fill `path` in an artifact.
+
+    Raise `SourceError` unless exactly one operation touches `path`, and that one copies a whole, unfiltered directory.
+    """
     origins = []
     for operation in operations:
         target = Path(text(operation, "to").removeprefix("@artifact").lstrip("/"))
@@ -146,7 +160,7 @@ def _copied_from(operations: list[Manifest], path: Path) -> str:
         elif pattern.endswith("/") and path in {target, target / Path(pattern).name} and not operation.get("exclude"):
             origins.append(pattern.rstrip("/"))
         elif path.is_relative_to(target) or target.is_relative_to(path):
-            origins.append("")
+            origins.append("")  # it touches the path, but in a way that has no single origin
     if len(origins) != 1 or not origins[0]:
         raise SourceError("its ArtifactGenerator combines or filters files; audit the files of the artifact")
     return origins[0]

@@ -39,7 +39,10 @@ class Variables:
         return ""
 
     def assume(self, name: str) -> str | None:
-        """Return the value in the last source that is known to have the variable, or None if there is none."""
+        """Return a best guess at a variable, which ignores that a source may have further, unknown keys.
+
+        The result is the value in the last source that is known to have the variable, or None if there is none.
+        """
         if not any(name in source.entries for source in self.sources):
             return None
         return Variables([replace(source, complete=True) for source in self.sources]).lookup(name)
@@ -100,22 +103,29 @@ def _conceal(name: str, value: str | None) -> str | None:
 
 
 def _substitute_document(document: Document, variables: Variables, expander: _Expander) -> Rendered:
+    """Return one object with its variables substituted, and a gap if its availability rests on a guess.
+
+    The `certain` version has only the values that are known. If a source may have unknown keys, the `assumed` version
+    is returned instead, which takes the visible values and the defaults of the expressions to be right.
+    """
     metadata = mapping(document.content, "metadata")
     if any(mapping(metadata, field).get(_OPT_OUT_KEY) == "disabled" for field in ("labels", "annotations")):
         return Rendered([document])
     expand_certain = partial(expander.expand, lookup=variables.lookup)
     certain = replace(document, content=_substitute_value(document.content, expand_certain))
-    # A nested Kustomization must not pass on an assumption as a fact.
+    # A nested Kustomization gets no guesses, because it would pass them on to its objects as known values.
     if all(source.complete for source in variables.sources) or document.kind == "Kustomization":
         return Rendered([certain])
     expand_assumed = partial(expander.expand, lookup=variables.assume, assume_defaults=True)
     assumed = replace(document, content=_substitute_value(document.content, expand_assumed))
+    # If `assumed` still depends on an unknown value, a later step reports that gap.
     is_doubtful = assumed != certain and _depends_on_unknown(certain) and not _depends_on_unknown(assumed)
     gap = assumed.gap if document.kind in ("HelmRelease", "ConfigMap") else assumed.own_gap  # these hold Helm values
     return Rendered([assumed], [gap(unresolved.REASON)] if is_doubtful else [])
 
 
 def _depends_on_unknown(document: Document) -> bool:
+    """Return whether an unresolved variable may affect availability, in the object or in Helm values that it holds."""
     if document.kind == "HelmRelease":
         spec = mapping(document.content, "spec")
         post_renderers = mappings(spec, "postRenderers")

@@ -83,7 +83,11 @@ def _add_layer(values: Values, reference: Manifest, content: str | None) -> bool
 
 
 def _add_single_value(values: Values, reference: Manifest, value: str | None) -> bool:
-    """Add the value for a `targetPath`, and return whether it is known, or left for the rendered chart to judge."""
+    """Add the value for a `targetPath` as a Helm assignment. Return False if the caller must report a gap for it.
+
+    That is so if the value is unknown, and its key does not look harmless, as that of a host name or password does. An
+    unreadable value (None) is replaced by a stand-in, so that rendering can check how the chart uses it.
+    """
     target = text(reference, "targetPath")
     path = tuple(re.split(r"(?<!\\)\.", re.sub(r"\[\d+\]", "", target)))
     if value is None:

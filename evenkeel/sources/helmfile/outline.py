@@ -91,6 +91,7 @@ def read_outline(repository: Repository, path: Path) -> Outline:
         ]
         outline.values.update(_files(repository, directory, text))
         outline.charts.update(_charts(repository, directory, text))
+    # These files are not audited by themselves, so keep none that kubectl could apply.
     outline.states = {file for file in outline.states if not _may_hold_objects(repository, file)}
     outline.values = {
         file
@@ -130,6 +131,7 @@ def _files(repository: Repository, directory: Path, text: str) -> list[Path]:
 
 
 def _charts(repository: Repository, directory: Path, text: str) -> Iterator[Path]:
+    """Yield the local charts that `chart:` keys name. One that a wildcard matches must also be named in the text."""
     words = set(re.findall(r"[\w.-]+", text))
     for pattern in set(_CHART.findall(text)):
         for path in _matches(repository, directory, pattern):
@@ -138,6 +140,7 @@ def _charts(repository: Repository, directory: Path, text: str) -> Iterator[Path
 
 
 def _matches(repository: Repository, directory: Path, pattern: str) -> list[Path]:
+    """Return the existing paths in the repository that a glob matches, relative to `directory`."""
     pattern = re.sub(r"\*+", "*", pattern)
     path = Path(os.path.normpath(directory / pattern))
     if pattern.count("*") > _MAX_WILDCARDS or not path.is_relative_to(repository.root):

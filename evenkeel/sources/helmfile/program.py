@@ -120,9 +120,10 @@ def _without_hooks(content: bytes) -> bytes:
 
 
 def _stand_ins(templates: Sequence[str]) -> dict[str, str]:
-    """Return `${NAME}` for each required variable that is only printed. It is then judged like any unknown value.
+    """Return the placeholder `${NAME}` for each `requiredEnv` variable that the templates only print.
 
-    A template that computes with the stand-in would take a wrong branch unnoticed.
+    The audit then judges it like any unknown value. A variable that a template computes with gets no placeholder,
+    because the template could take a wrong branch unnoticed.
     """
     printed = {name for text in templates for name in _PRINTED_VARIABLE.findall(text)}
     computed = {name for text in templates for name in _REQUIRED_VARIABLE.findall(_PRINTED_VARIABLE.sub("", text))}

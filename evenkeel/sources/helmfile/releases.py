@@ -69,9 +69,10 @@ def render(repository: Repository, path: Path, environment: str, outline: Outlin
             releases = _build_separately(helmfile, path, result)
         for rendered in in_parallel(partial(_render_release, helmfile), releases):
             result.extend(rendered)
-    if result.gaps:  # the defaults of a release that failed are not what is deployed either
+    # Inputs are not audited by themselves. That suits the chart of a failed release too: its defaults are not deployed.
+    if result.gaps:
         result.inputs |= outline.charts | outline.values
-    # In a chart, a values file is an environment of its own unless the Helmfile really applies it.
+    # A values file inside a chart is an input only if it is really applied. Otherwise it is audited by itself.
     in_charts = {file for file in outline.values if not result.inputs.isdisjoint(file.parents)}
     result.inputs |= outline.values - {file for file in in_charts if not _is_applied(repository, file, releases)}
     declared = {name for release in releases for name in mapping(release.state, "environments")}
@@ -97,6 +98,7 @@ def _is_applied(repository: Repository, file: Path, releases: Sequence[_Release]
 
 
 def _build(helmfile: Helmfile, *options: str) -> list[_Release]:
+    """Return the installed releases that `helmfile build` prints. It prints one evaluated state for each Helmfile."""
     _, *pieces = _SOURCE_COMMENT.split(helmfile.run(*options, "build", "--embed-values"))
     releases = []
     for source, content in zip(pieces[::2], pieces[1::2], strict=True):
@@ -153,6 +155,7 @@ def _render_release(helmfile: Helmfile, release: _Release) -> Rendered:
     location = _location(repository, release)
     layers = [_without_remote(layer) for key in ("values", "secrets") for layer in mappings(fields, key)]
     assigned = [*mappings(fields, "set"), *mappings(fields, "setString")]
+    # The keys of the values, including the last key of each `set`, tell whether an unknown one affects availability.
     assigned_by_last_key = [
         {text(assignment, "name").rpartition(".")[2]: _without_remote(assignment.get("value"))}
         for assignment in assigned
@@ -264,7 +267,10 @@ def _location(repository: Repository, release: _Release) -> Location:
 
 
 def _editable(repository: Repository, release: _Release, location: Location, chart: Path) -> HelmValues:
-    """Return the release's last values, if they are a plain YAML file or a mapping, and no template is involved."""
+    """Return where a fix can set the release's values: the last entry of its `values`, which is a mapping or a file.
+
+    If there is no such entry, or the Helmfile has templates, the result is marked as generated and can't be edited.
+    """
     with suppress(SourceError):
         content = plain.read_text(repository, release.file)
         documents = parse_embedded_yaml(content) if "{{" not in content else []

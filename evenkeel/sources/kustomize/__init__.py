@@ -108,6 +108,7 @@ def transform(repository: Repository, rendered: Rendered, fields: Manifest) -> R
     source = Kustomization(repository.root, rendered.documents[0].location.file, kustomization.normalize(fields))
     tree = staging.stage(source, staging.Scope(repository, building.build), rendered.documents)
     built = building.build(repository, tree)
+    # The build has added the temporary kustomization as the last layer, which is no place that a user could edit.
     documents = [replace(document, layers=document.layers[:-1]) for document in built.documents]
     return replace(rendered, documents=documents, gaps=rendered.gaps + built.gaps, inputs=set(rendered.inputs))
 
@@ -138,6 +139,7 @@ def _references(repository: Repository, directory: Path) -> list[str]:
         source = kustomization.read(repository, directory)
         for name in ("resources", "components", *kustomization.PLUGIN_FIELDS):
             paths += kustomization.texts(source.fields, name)
+        # Nothing is renamed here: the callbacks only collect the paths.
         kustomization.rename_files(source.fields, paths.append, paths.append)
         for chart in helm_charts.declared(source):
             paths += helm_charts.local_paths(source, chart)
@@ -148,6 +150,7 @@ def _references(repository: Repository, directory: Path) -> list[str]:
 
 
 def _plugin_references(repository: Repository, directory: Path, entry: str) -> list[str]:
+    """Return the files that a generator's or transformer's configuration names. The callbacks only collect them."""
     paths: list[str] = []
     with suppress(SourceError):
         text = entry if kustomization.is_inline(entry) else plain.read_text(repository, directory / entry)

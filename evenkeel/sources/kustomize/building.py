@@ -1,4 +1,8 @@
-"""Runs `kustomize build` on a staged tree, and finds the source of each object."""
+"""Runs `kustomize build` on a staged tree, and finds the source of each object.
+
+A staged tree is a copy of a kustomization and its inputs in numbered directories, of which `0` is the one to build. An
+edit is anything that changes objects, such as a patch, a replica count or a replacement.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +30,8 @@ def build(repository: Repository, tree: Tree) -> Rendered:
         SourceError: The kustomization itself can't be built, or its objects depend on the origin annotation.
     """
     manifests = _run(repository, tree, with_origins=True)
-    # The real build has no origin annotation, or one with other paths, and a selector or a replacement can read it.
+    # Evenkeel adds the origin annotation to trace objects, but a selector or a replacement could read it and give
+    # another result than the user's own build. If an edit may mention annotations, compare with a build without it.
     if tree.edits_may_name("annotation"):
         expected = _run(repository, tree, with_origins=False)
         if _without_origins(manifests) != _without_origins(expected):
@@ -55,6 +60,11 @@ def _without_origins(value: Any) -> Any:
 
 
 def _run(repository: Repository, tree: Tree, *, with_origins: bool) -> list[Manifest]:
+    """Run `kustomize build` and return the objects. After a failure, remove its cause from `tree` and try again.
+
+    Two things can be removed: an edit whose object is missing because of an earlier gap, and a base that fails, which
+    becomes a gap. Any other failure raises `SourceError`.
+    """
     options = {"buildMetadata": ["originAnnotations"]} if with_origins else {}
     repository.check_deadline()
     deadline = time.monotonic() + RENDER_TIMEOUT_S.value
@@ -70,15 +80,17 @@ def _run(repository: Repository, tree: Tree, *, with_origins: bool) -> list[Mani
         else:
             values = kustomization.parse(output, "the output of kustomize")
             return [manifest for value in values for manifest in plain.manifests_in(value)]
-        left_out = failures.why_objects_are_missing(tree, failure.directory)
+        reason_for_missing_objects = failures.why_objects_are_missing(tree, failure.directory)
         # Unless objects were left out, an edit that lacks its object is a mistake in the repository.
-        if left_out and failures.remove_dangling_edit(tree, failure):
+        if reason_for_missing_objects and failures.remove_dangling_edit(tree, failure):
             continue
         if not failures.remove_base(repository, tree, failure):
             cause = failure.explain(repository, tree)
             # A replacement or a variable may need an object that was left out.
-            is_consequence = left_out and re.search(r"nothing selected|cannot be mapped|no matches", cause)
-            raise SourceError(left_out if is_consequence else cause)
+            is_consequence = reason_for_missing_objects and re.search(
+                r"nothing selected|cannot be mapped|no matches", cause
+            )
+            raise SourceError(reason_for_missing_objects if is_consequence else cause)
     raise SourceError(str(RENDER_TIMEOUT_S.exceeded("kustomize took more than")))
 
 
@@ -98,7 +110,9 @@ def _take_origin(tree: Tree, manifest: Manifest) -> Origin | None:
 def _guess_origin(tree: Tree, manifest: Manifest) -> Origin:
     """Return the origin of an object whose annotations a patch has replaced.
 
-    It is the only resource of its kind with the longest name that is a part of the object's, or else the kustomization.
+    An overlay may add a prefix or suffix, so the candidates are the resources of the same kind whose name is contained
+    in the object's name. The longest name wins. After a tie, or without a candidate, the origin is the top
+    kustomization.
     """
     name = str(get_nested(manifest, "metadata.name"))
     by_length: dict[int, list[Origin]] = {}

@@ -1,4 +1,7 @@
-"""Explains why a build failed, and removes the part that failed if the rest is still right without it."""
+"""Explains why a build failed, and removes the part that failed if the rest is still right without it.
+
+In the staged `Tree`, each kustomization is a numbered directory, and includes another one as `../NUMBER`.
+"""
 
 from __future__ import annotations
 
@@ -59,9 +62,10 @@ class Failure:
 
 
 def why_objects_are_missing(tree: Tree, directory: str) -> str:
-    """Return why the edits of a kustomization may lack objects, or an empty string if they get all of them.
+    """Return why objects that the kustomization in `directory` could patch were left out, or an empty string.
 
-    They apply to what it includes. Those of a component also apply to the kustomization that includes the component.
+    It can patch all that it includes, at any depth. For a component, the search starts at the kustomization that
+    includes the component, because it patches those objects too.
     """
     for parent, fields in reversed(tree.kustomizations.items()):  # a kustomization comes before those it includes
         if f"../{directory}" in fields.get("components", []):
@@ -117,6 +121,10 @@ def _remove_entries(entries: list[Any], **fields: str) -> bool:
 
 
 def _remove_patches(tree: Tree, directory: str, target: str) -> bool:
+    """Remove the documents for the object `target` from the first patch that has any. Return whether one had.
+
+    A patch with a `target` selector is skipped. A patch that has no documents left is removed altogether.
+    """
     fields = tree.kustomizations.get(directory, {})
     for field_name in ("patchesStrategicMerge", "patches"):
         entries = fields.get(field_name, [])

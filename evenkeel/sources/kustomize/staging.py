@@ -157,6 +157,7 @@ class _Directory:
         return f"../{self.name}"
 
     def _origin(self, location: Location, layers: tuple[HelmValues | Overlay, ...] = ()) -> Origin:
+        """Return a location with the overlays that include it, or within a remote base, the entry that names that."""
         overlays = tuple(Overlay(directory) for directory in self.scope.ancestors)
         return self.scope.included_by or Origin(location, (*layers, *overlays))
 
@@ -165,6 +166,7 @@ class _Directory:
             self.tree.result.inputs.add(path)
 
     def _gap(self, entry: str, reason: str, name: str = "", kinds: tuple[str, ...] = ()) -> None:
+        """Record a gap for an entry. Unless it is limited to `kinds`, also note that objects are missing here."""
         location = self._origin(self.source.location_of(entry)).location
         name = name or self._label(entry)
         gap = CoverageGap(name=name, reason=reason, file=str(location.file), line=location.line, kinds=kinds)
@@ -244,6 +246,7 @@ class _Directory:
         return [self._add(content, self._origin(location))]
 
     def _include(self, entry: str) -> list[str]:
+        """Stage a resource or component, and return its new names: one for a directory, or one per YAML document."""
         scope, path = self._locate(entry)
         if os.path.isdir(path):
             return [_Directory(self.tree, kustomization.read(scope.repository, path), scope).stage([])]
@@ -275,7 +278,10 @@ class _Directory:
             yield from map(self._add_document, rendered.documents)
 
     def _plugins(self, entry: str) -> Iterator[str]:
-        """Stage the built-in plugins of an entry. Others are programs, which are never run."""
+        """Stage the built-in plugins of an entry, and yield their file names.
+
+        Any other plugin is a program, which is never run. One for SOPS becomes a gap, and the rest raise `SourceError`.
+        """
         for config in self._plugin_configs(entry):
             kind = config["kind"]
             if config["apiVersion"] == "builtin" and kind in _BUILT_IN_PLUGINS:
@@ -288,6 +294,7 @@ class _Directory:
             self._gap(entry, reason)
 
     def _plugin_configs(self, entry: str) -> list[Manifest]:
+        """Return the plugin configurations of an entry: inline YAML, a file, or a kustomization that builds them."""
         if kustomization.is_inline(entry):
             text = entry
         else:

@@ -30,6 +30,7 @@ def upgrade(plane: ControlPlane, observer: Observer, names: Sequence[str]) -> No
         _set_unschedulable(plane, [node], True)
         _evict_all(plane, observer, node)
         _set_unschedulable(plane, [node], node.spec.unschedulable)
+        # Let Pending pods use the uncordoned node before the next drain begins.
         if any(not pod.spec.node_name for pod in plane.state.list(Pod)):
             plane.settle(confirm=True)
     plane.settle(confirm=True)
@@ -44,6 +45,8 @@ def _set_unschedulable(plane: ControlPlane, nodes: Sequence[Node], unschedulable
 def _evict_all(plane: ControlPlane, observer: Observer, node: Node) -> None:
     """Evict the node's pods, and retry refused evictions until the cluster has settled without allowing any."""
     pods = [pod for pod in pods_on(plane.state, {node.name}) if is_drained(pod)]
+    # After a round in which every eviction is refused, settle with `confirm`, which makes the controllers retry. If the
+    # next round is refused entirely too, the drain is stuck.
     confirm = False
     while pods:
         with plane.kubelets_paused():

@@ -58,20 +58,25 @@ class Rotation:
         observer.record_refused_evictions([(pod, why) for pod in staying if (why := karpenter.refusal(plane, pod))])
 
     def _follow(self, plane: ControlPlane, names: set[str], longest_wait_s: float) -> None:
-        left, removed_at = names, time.monotonic()
+        """Wait until Karpenter has removed the named nodes and all pods are scheduled, or has nothing left to do.
+
+        `longest_wait_s` is the longest time that a node or a pod takes to start or to stop. If nothing changes for
+        longer than that and a retry of the evictions, the drains are blocked, and their deadlines are brought forward.
+        """
+        remaining, removed_at = names, time.monotonic()
         for idle_s in karpenter.while_active(plane, longest_wait_s):
             nodes, pods = _node_names(plane), plane.state.list(Pod)
             # The pod garbage collector does not run in the copy.
             delete_pods(plane, [pod for pod in pods if pod.spec.node_name not in ("", *nodes)], grace_s=0)
-            if left != names & nodes:
-                left, removed_at = names & nodes, time.monotonic()
-                self.progress(f"Karpenter has removed {len(names - left)} of {len(names)} nodes")
-            if not left and all(pod.spec.node_name for pod in pods):
+            if remaining != names & nodes:
+                remaining, removed_at = names & nodes, time.monotonic()
+                self.progress(f"Karpenter has removed {len(names - remaining)} of {len(names)} nodes")
+            if not remaining and all(pod.spec.node_name for pod in pods):
                 return
             if time.monotonic() - removed_at > NODE_TIMEOUT_S:
                 raise RehearsalError(f"Karpenter removed no node in {NODE_TIMEOUT_S / 60:.0f} minutes, but kept trying")
             if idle_s > longest_wait_s + _EVICTION_RETRY_S:
-                _skip_to_deadlines(plane, left)
+                _skip_to_deadlines(plane, remaining)
 
 
 def _node_names(plane: ControlPlane) -> set[str]:

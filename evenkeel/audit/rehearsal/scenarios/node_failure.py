@@ -87,9 +87,12 @@ def _evictions_stop(health: Sequence[bool]) -> bool:
 
 
 def _power_off(plane: ControlPlane, observer: Observer, names: Sequence[str]) -> None:
+    """Detach the nodes and their pods from KWOK, mark them as not ready, and tell the observer of the failure."""
     nodes = find(plane.state, Node, names)
     map_in_threads(lambda pod: _mark_lost(plane, pod), pods_on(plane.state, names), PARALLEL_REQUESTS)
-    plane.settle(kubelets=False)  # the controller never brings forward an eviction that it has already scheduled
+    # The controller must see the shortened tolerations before the nodes fail, because it never brings forward an
+    # eviction that it has already scheduled.
+    plane.settle(kubelets=False)
     observer.record_failure(names)
     unknown = {"conditions": [{"type": "Ready", "status": "Unknown", "reason": "NodeStatusUnknown"}]}
     with plane.processes.paused("kube-controller-manager"):  # it must see all nodes fail at once
@@ -129,7 +132,9 @@ def _outstanding_eviction(plane: ControlPlane, pods: Sequence[Pod]) -> str:
 
 
 def _release_quota(plane: ControlPlane, names: Sequence[str]) -> None:
-    """End the grace period of the evicted pods that count against a quota, which they do until then.
+    """Free the quota that evicted pods on the named nodes still use, by cutting their grace period to 1 s.
+
+    A terminating pod counts against a ResourceQuota until its grace period ends, which can block its replacement.
 
     Source: `QuotaV1Pod` in pkg/quota/v1/evaluator/core/pods.go of Kubernetes.
     """
@@ -139,4 +144,5 @@ def _release_quota(plane: ControlPlane, names: Sequence[str]) -> None:
     ]
     if pods:
         delete_pods(plane, pods, grace_s=1)
-        time.sleep(2 + QUOTA_SYNC_PERIOD_S)  # the quota controller adds the grace period to the deletion time
+        # The quota counts a pod until its deletion time (in 1 s) plus its grace period (1 s), and then needs a sync.
+        time.sleep(2 + QUOTA_SYNC_PERIOD_S)

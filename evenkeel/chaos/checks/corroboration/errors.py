@@ -1,4 +1,7 @@
-"""Check in Prometheus that the share of failed requests is below its threshold again."""
+"""Check in Prometheus that the share of failed requests is below its threshold again.
+
+A *statement* is the result of one such check: a verdict and a message.
+"""
 
 from __future__ import annotations
 
@@ -55,7 +58,7 @@ def evaluate(period: QueryPeriod, rule: ErrorRatio, counts: ErrorCounts) -> Prom
     all_failures = sum(step.amount for step in increases)
     end = last_request(period, rule)
     if period.healthy is not None and end - period.healthy < window:
-        # Failures from before the cluster was healthy do not show that it still fails.
+        # The window begins before the cluster was healthy. Count only the failures that certainly came after that.
         recent = [step for step in increases if (step.previous_sample_at or step.at) >= period.healthy]
     else:
         recent = [step for step in increases if step.at > end - window]
@@ -68,8 +71,8 @@ def evaluate(period: QueryPeriod, rule: ErrorRatio, counts: ErrorCounts) -> Prom
     if recent_total < 1:
         message += f"; no request in the last {window:.0f} s"
     elif recent_failures > recent_total:
-        # `increase()` misses requests with a new status, and whole scrapes may be missing. There were at most as many
-        # requests as both together.
+        # The total is too low, because `increase()` misses requests with a new status, and whole scrapes may be
+        # missing. There were at most as many requests as the failures and the total together, so divide by that.
         verdict = FAIL if recent_failures / (recent_failures + recent_total) > rule.max_ratio else PASS
         message += (
             f"; afterwards {recent_failures:.0f} in {window:.0f} s, more than the requests that Prometheus knows of"

@@ -25,11 +25,14 @@ TOO_FEW_SAMPLES = "too few samples before the fault"
 def targets(
     period: QueryPeriod, workloads: Sequence[ReadyPods] = (), *, only_pods_of: Sequence[Application] = ()
 ) -> PrometheusObservation:
-    """Check that each job has as many scrape targets up as before. They are counted, because pods get replaced.
+    """Check that each Prometheus job has as many scrape targets up as before the fault.
 
-    If the fault hit only the pods of some applications, `only_pods_of` has those, and all other scrape targets may stay
-    down. Pods beyond the desired number of the `workloads`, such as one that was terminating already, need not come
-    back. The message of a pass also says which targets were down in between.
+    Targets are counted instead of compared by name, because pods get replaced. The message of a pass also says which
+    targets were down in between.
+
+    Two kinds of target need not come back. If `only_pods_of` names the applications whose pods the fault hit, these are
+    the targets of all other applications. The second kind is the pods that one of the `workloads` had beyond its
+    desired number, such as a pod that was already terminating.
     """
     interval_s = scrape_interval(period.up_series)
     before = _distinct(series for series in period.up_series if _was_up(series, period.injected, interval_s or 0.0))
@@ -80,9 +83,11 @@ def readiness(period: QueryPeriod, workload: ReadyPods) -> PrometheusObservation
         return _ready(period, query, scrape_interval([series]), series, workload.replicas)
     if (interval_s := scrape_interval(workload.series)) is None:
         return period.statement(READINESS_STATEMENT, query, UNKNOWN, TOO_FEW_SAMPLES)
-    containers = {series.labels.get("container") for series in workload.series}  # each has a counter of its own
-    pods, lag_s = ready_pods.count_ready(workload.series, interval_s, period.start, period.now)
-    return _ready(period, query, lag_s / 2, pods, workload.replicas * len(containers))
+    # The series count successful readiness probes, from which the readiness is derived. Each container has its own
+    # counter, so Ready containers are counted instead of pods.
+    containers = {series.labels.get("container") for series in workload.series}
+    ready_containers, lag_s = ready_pods.count_ready(workload.series, interval_s, period.start, period.now)
+    return _ready(period, query, lag_s / 2, ready_containers, workload.replicas * len(containers))
 
 
 def _ready(
@@ -133,21 +138,27 @@ def etcd_leader(period: QueryPeriod, members: Sequence[Series]) -> PrometheusObs
         )
     if interval_s is None:
         return period.statement(ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, UNKNOWN, "too few samples")
-    old = sorted(_location(series) for series in members if series.at(period.injected) == 1)
-    new = sorted({_location(series) for series in members if series.times_up(period.recent_since(interval_s))})
-    before = ", ".join(old) or "nobody"
-    if not new:
+    old_leaders = sorted(_location(series) for series in members if series.at(period.injected) == 1)
+    current_leaders = sorted(
+        {_location(series) for series in members if series.times_up(period.recent_since(interval_s))}
+    )
+    before = ", ".join(old_leaders) or "nobody"
+    if not current_leaders:
         return period.statement(
             ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, FAIL, f"no member leads (before: {before})", interval_s
         )
-    others = [at for series in members if _location(series) not in old for at in series.times_up(period.injected)]
-    if not others:
+    times_others_led = [
+        at for series in members if _location(series) not in old_leaders for at in series.times_up(period.injected)
+    ]
+    if not times_others_led:
         return period.statement(
-            ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, PASS, f"{', '.join(new)} throughout", interval_s
+            ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, PASS, f"{', '.join(current_leaders)} throughout", interval_s
         )
-    message = f"{', '.join(new)} leads, before it {before}"
-    message += f"; another one first seen leading {period.format_time(min(others), interval_s)}"
-    return period.statement(ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, PASS, message, interval_s, back=min(others))
+    message = f"{', '.join(current_leaders)} leads, before it {before}"
+    message += f"; another one first seen leading {period.format_time(min(times_others_led), interval_s)}"
+    return period.statement(
+        ETCD_LEADER_STATEMENT, ETCD_IS_LEADER_METRIC, PASS, message, interval_s, back=min(times_others_led)
+    )
 
 
 def _distinct(up: Iterable[Series]) -> list[Series]:
@@ -198,6 +209,7 @@ def _may_belong_to(series: Series, app: Application) -> bool:
         return False
     if "pod" in labels:
         return bool(re.fullmatch(ready_pods.pod_pattern(re.escape(app.name), app.kind), labels["pod"]))
+    # Without a pod label, rule out only the series of a node, which has a node label and no namespace.
     return "namespace" in labels or "node" not in labels
 
 

@@ -34,6 +34,7 @@ def clock_problem(first: ClockOffset, last: ClockOffset, clock_step_s: float) ->
 def target_problem(up: Sequence[Series], names: Collection[str]) -> str:
     """Return a problem if no scrape target has a label with one of the `names` or addresses of the nodes."""
     labels = {value for series in up for value in series.labels.values()}
+    # Also compare the host of each value of the form HOST:PORT or [IPV6]:PORT.
     labels |= {value.rpartition(":")[0].strip("[]") for value in labels}
     if not up or labels.intersection(names):
         return ""

@@ -1,6 +1,9 @@
 """The forwarder process, which listens on one loopback port for each Service and passes connections to the relay.
 
 Each line of its standard input is a new `Config`. The process exits when its standard input is closed.
+
+The *relay* is a program in a pod, which connects to the Services. One `pods/exec` stream, wrapped in a `Link`, carries
+all connections to it.
 """
 
 from __future__ import annotations
@@ -101,6 +104,8 @@ class Forwarder:
             async with asyncio.timeout(exec_stream.CONNECT_TIMEOUT_S) as start, exec_stream.opened(api, url) as stream:
                 link = Link(stream)
                 link.tick()
+                # Wait for the answer to the first ping, which `tick` has sent. After that, the timeout no longer
+                # applies.
                 while link.heard_at == -math.inf:
                     await link.receive()
                 start.reschedule(None)

@@ -1,4 +1,11 @@
-"""Carries many local connections over one stream to a relay, each with its own flow control."""
+"""Carries many local connections over one stream to a relay, each with its own flow control.
+
+The *relay* is a program in a pod, which connects to the Services, and the *path* is the way from this process to it.
+Failures of the path are reported to the parent process, so that they are not blamed on the application.
+
+Each side may send `WINDOW` bytes for a connection. It then needs *credit*, which the other side gives once it has
+delivered those bytes.
+"""
 
 from __future__ import annotations
 
@@ -75,7 +82,8 @@ class Link:
     def tick(self) -> None:
         """Report any use of the path, send a ping, and reset the half-closed connections whose deadline has passed."""
         now = time.monotonic()
-        # While a ping is overdue, any open connection may be waiting for a response.
+        # The path is in use if a client has sent something since the last tick. It also is while a ping is unanswered,
+        # because any open connection may then be waiting for a response.
         if self._sent_at > self._ticked_at or (self._pings and self.connections):
             report(messages.Used(now, self._sent_at))
         self._ticked_at = now
@@ -108,6 +116,8 @@ class Link:
 
         By Little's law, the number of bytes in transit is the throughput times the delay. The path counts as congested
         if that is a quarter of `WINDOW` or more.
+
+        The parent treats a time without heartbeats as a delay of the path, and does not blame the application for it.
         """
         now = time.monotonic()
         throughput = self._carried / max(now - self._counted_at, messages.HEARTBEAT_S)
@@ -140,6 +150,7 @@ class Connection(asyncio.Protocol):
         self._has_client_ended = self._has_server_ended = False
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        """Have the relay connect to the Service. Fail the connection if there is no usable link or no such Service."""
         self._transport = cast(asyncio.Transport, transport)
         link = self._current_link()
         if link is None or len(link.connections) >= MAX_CONNECTIONS:
@@ -150,6 +161,7 @@ class Connection(asyncio.Protocol):
             self._link, self._number = link, link.open(self, *self._route)
 
     def data_received(self, data: bytes) -> None:
+        """Send the client's data to the relay, and stop reading once the connection's credit is used up."""
         if self._link is None:
             if self._is_cut:  # otherwise the server has refused the connection, and a reset is already scheduled
                 self.reset()
@@ -162,6 +174,7 @@ class Connection(asyncio.Protocol):
             self._transport.pause_reading()
 
     def eof_received(self) -> bool:
+        """Tell the relay that the client has finished sending, and set a deadline for the server to finish too."""
         now = time.monotonic()
         self._has_client_ended = True
         self._left_at_once = now - self._accepted < AT_ONCE_S
@@ -180,8 +193,11 @@ class Connection(asyncio.Protocol):
         self._give_credit()
 
     def connection_lost(self, error: Exception | None) -> None:
+        """Report any failure that the parent needs to know of, and have the relay close its half."""
         if self._is_cut:
             report(messages.Cut(time.monotonic()))
+        # Connecting to loopback always succeeds, so a client that left at once never learned whether the Service was
+        # reachable.
         if self._left_at_once and not self._has_response:
             report(messages.UnseenFailure(self._accepted))
         if self._link is not None:

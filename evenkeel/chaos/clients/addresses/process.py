@@ -40,6 +40,8 @@ class AddressError(ClusterError):
 class PathLog:
     """Tracks from the forwarder's events when the path was slow or broken.
 
+    The *path* leads from the forwarder to the relay pod. Each ping that returns (a heartbeat) *confirms* that it works.
+    A *delay* is a period in which that confirmation was overdue, and it is *felt* if a client used the path meanwhile.
     Times are seconds on the monotonic clock.
     """
 
@@ -126,7 +128,7 @@ class ForwarderProcess:
         return self.log().configured.ports[service]
 
     def disconnect(self) -> None:
-        """End all connections, and the stream to the relay."""
+        """End all connections and the stream to the relay, and stop expecting heartbeats."""
         with suppress(AddressError):
             self.configure(routes={}, exec_url="", api=None)
         with self._reading:

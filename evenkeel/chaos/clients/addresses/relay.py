@@ -67,6 +67,7 @@ class Relay:
                 self._start(service)
 
     def _start(self, service: str) -> None:
+        """Take the run's Lease, start the relay pod near `service`, connect to it, and start the background thread."""
         context = self._context
         progress.report(f"starting a relay to {service}")
         context.applications = _nearby_application(context.rest, service)
@@ -80,6 +81,7 @@ class Relay:
             if advice := startup.network_advice(context, pod.placement):
                 logger.warning("If this cluster enforces it, %s", advice)
             self._use(pod)
+            # Everything has worked, so postpone the clean-up until `close`.
             self._removal = removal.pop_all()
         self._thread.start()
 
@@ -168,6 +170,7 @@ class Relay:
         forwarder.configure(routes=existing, api=access.endpoint(self._context))
 
     def _replace_lost_pod(self) -> None:
+        """Start a new relay pod if the current one has been unreachable for `REPLACE_AFTER_S` seconds."""
         if _is_disconnected():
             pod = self._new_pod()
             if _is_disconnected():  # the old pod is kept if it has reconnected, as after an outage of the API

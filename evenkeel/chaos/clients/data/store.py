@@ -125,6 +125,7 @@ class DataStore:
             return
         problem = "the deletion goes on in the background"
         with suppress(subprocess.TimeoutExpired):
+            # A newline tells the cleaner process to delete the storage. After an error, wait only briefly for it.
             problem = cleaner.communicate("\n", SETUP_TIMEOUT_S if error_type else BULK_TIMEOUT_S)[1].strip()
         if cleaner.returncode != 0:
             logger.warning("test data is left in %s (%s); look for %s", display_url(self._url), problem, self._run)

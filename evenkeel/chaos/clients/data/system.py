@@ -109,6 +109,7 @@ def display_url(url: str) -> str:
         parts = urlsplit(url)
     except ValueError:
         return redact.HIDDEN
+    # An "@" in the path may follow a password that contains a slash, so nothing is safe to show.
     if "@" in parts.path or not parts.scheme:
         return redact.HIDDEN
     hosts = [redact.address(f"{parts.scheme}://{host}") for host in parts.netloc.rpartition("@")[2].split(",")]

@@ -98,6 +98,7 @@ class DataWorkload:
         )
 
     def _write(self, session: Session, client: int, index: int) -> None:
+        """Make the write number `index` of writer `client`, and remember its number if the system refused it."""
         number = index * WRITERS + client
         try:
             with session.connected() as system:
@@ -107,7 +108,13 @@ class DataWorkload:
             raise
 
     def _operate(self, session: Session, client: int, index: int) -> None:
-        """Perform a random operation on the current register, and record it if it has a result or a possible effect."""
+        """Read, write or compare-and-swap the current register at random, and record the operation.
+
+        A swap expects the value that this client saw last, and becomes a write if there is none. A write or swap
+        without a response stays recorded, because it may have taken effect. A refused operation or a failed read does
+        not.
+        """
+        # This number is unique among all clients. It is both the value to write and the operation's key.
         number = index * REGISTER_CLIENTS + client
         register = self._current_register()
         [kind] = random.choices(tuple(OPERATION_WEIGHTS), tuple(OPERATION_WEIGHTS.values()))

@@ -85,6 +85,7 @@ class _SharedLoop:
             return self._loop
 
     def cancel(self, task: asyncio.Task[None]) -> None:
+        """Cancel a task, and queue a callback behind it by which `get` can tell whether the loop still runs."""
         loop = task.get_loop()
         loop.call_soon_threadsafe(task.cancel)
         if loop is self._loop:
@@ -123,6 +124,7 @@ class Attempt:
         return self.ended <= deadline
 
     def _run(self) -> None:
+        """Call the function in this thread, wait for any awaitable or future that it returns, and keep the outcome."""
         try:
             self._processes.record()
             self.value = self._function()
@@ -136,6 +138,7 @@ class Attempt:
         self._done.set()
 
     async def _await(self, awaitable: Awaitable[object]) -> None:
+        """Await the function's result, and any awaitable that it yields, unless the call was already abandoned."""
         self._task = asyncio.current_task()
         try:
             if self._abandoned:

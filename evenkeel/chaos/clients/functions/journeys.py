@@ -90,8 +90,11 @@ class Journey:
         """Evaluate the checks of the calls that ended from `since` to `until`.
 
         Checks that have held before are evaluated again, because a fault can lose what was already stored.
+
+        The retries end once no further check has begun to hold for `patience_s` seconds.
         """
         with self._lock:
+            # A failure of the relay from this time on may have broken a connection that a check uses.
             oldest = min((ended for ended, _ in self._checks if ended >= since), default=math.inf)
             due = [(ended, check) for ended, check in self._checks if since <= ended <= until]
         checks, ends = [check for _, check in due], [ended for ended, _ in due]
@@ -137,6 +140,7 @@ class Journey:
         if attempt.error is not None:
             return describe(attempt.error)
         if self._pytest is not None:
+            # `run_test` returns the reason for a failure, or an empty string.
             return str(attempt.value)
         if not (inspect.isroutine(attempt.value) or isinstance(attempt.value, partial)):  # a response may be callable
             return error_of(attempt)

@@ -50,7 +50,7 @@ def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: fl
     if not acknowledged:
         raise NotMeasuredError(NONE_ACKNOWLEDGED)
     timeout_s = max(timeout_s, MIN_TIMEOUT_S)
-    found = None  # the anomalies of the latest read that lacked a write
+    incomplete_read = None  # the anomalies of the latest read that lacked a write
     problem = ""
     complete_reads = 0
     deadline = time.monotonic() + RETRY_S
@@ -66,16 +66,16 @@ def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: fl
                 read = anomalies(acknowledged, [number for number in attempt.value if number in numbers])
                 if not read[LOST]:
                     complete_reads += 1
-                    if found is None or complete_reads == CONFIRMATIONS:
+                    if incomplete_read is None or complete_reads == CONFIRMATIONS:
                         return read
                     continue  # confirm at once, without a pause and regardless of the deadline
-                found, complete_reads = read, 0
+                incomplete_read, complete_reads = read, 0
             if time.monotonic() >= deadline:
                 break
             time.sleep(POLL_S)
-    if found is None:
+    if incomplete_read is None:
         raise NotMeasuredError(f"read_back fails ({problem}); it must work at the time when the figure is read")
-    return found
+    return incomplete_read
 
 
 def _numbers(rows: Any) -> object:

@@ -83,6 +83,10 @@ class Schedule:
             return CallHistory(self._calls[:], start, end, self._in_flight, stalls, self._problem)
 
     def _run(self) -> None:
+        """Make the calls on schedule until `finish` or `stop`. If the last one failed, `finish` gets one more.
+
+        The thread wakes at least every `TICK_S` seconds, so that `_tick` can notice when it was stalled.
+        """
         try:
             with closing(self._caller):
                 due = time.monotonic()

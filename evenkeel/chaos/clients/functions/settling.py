@@ -82,7 +82,8 @@ def settle(
             else:
                 why_unanswered = outcome or why_unanswered
             if outcome is RELAY_FAILED:
-                answers.pop(index, None)  # it may hold by now
+                # Forget an earlier negative answer: the work may be done by now, so it must not count as lost.
+                answers.pop(index, None)
         pending = [index for index in pending if index not in answers or not answers[index].holds]
         if _Answer(holds=True) in outcomes:
             last_progress_at, is_last_round = time.monotonic(), False
@@ -104,7 +105,8 @@ def _confirmed(evaluate: Callable[[], _Answer | str], earlier: _Answer | None) -
     """Evaluate a check, and return its answer or the reason why it gave none.
 
     `earlier` is the check's previous answer, if it has failed before. It must then hold several times in a row, because
-    each call may reach a different replica.
+    each call may reach a different replica. More repeats are needed after a *relapse*, in which it held and then
+    failed again.
     """
     if earlier is None:
         return evaluate()
@@ -132,6 +134,8 @@ def _evaluate(check: Check, timeout_s: float, deadline: float, since: float) -> 
             return "no response in time"
     answer = _answer(check, attempt)
     if answer is False:
+        # A negative answer does not count if the relay to the Service was slow or broken during the call. Nor does an
+        # exception, other than a failed assertion, if the relay has broken a connection at or after `since`.
         gaps = forwarder.gaps()
         may_lack_connection = attempt.error is not None and not isinstance(attempt.error, AssertionError)
         if gaps.hides(Call("check", now, attempt.ended - now, "false")) or (
@@ -152,7 +156,11 @@ def _failure(error: BaseException | None) -> str:
 
 
 def _answer(check: Check, attempt: Attempt) -> bool | str:
-    """Return whether the check held in this attempt, or a string that says why the attempt is inconclusive."""
+    """Return whether the check held in this attempt, or a string that says why the attempt is inconclusive.
+
+    A check holds if it returns a true value that reports no failure, or None, as a function of assertions does. An
+    exception means that it does not hold, except for a network error, which is inconclusive.
+    """
     if attempt.error is not None:
         return type(attempt.error).__name__ if _is_unreachable(attempt.error) else False
     if is_unfinished(attempt.value):  # it is true, although nothing was checked

@@ -61,6 +61,7 @@ async def probe(config: Config) -> str:
         for scheduler in schedulers:
             scheduler.set_endpoint(config.api)
         loop.add_reader(0, _read_commands, bytearray(), schedulers, end)
+        # Exempt all existing objects from garbage collection, so that later collections delay the probes less.
         gc.collect()
         gc.freeze()
         first_due = time.monotonic() + START_DELAY_S

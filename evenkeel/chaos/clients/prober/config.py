@@ -63,6 +63,8 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
         `Sent.is_served` decides from the responses whether the application did that work.
         """
+        # A default HTTP request to the main port is real too, unless it is a health check. The description `probe` then
+        # differs from `request` by a suffix such as "(readiness path)".
         return self.functional or (self.protocol == "http" and self.probe == self.request and not self.further_port)
 
     @property

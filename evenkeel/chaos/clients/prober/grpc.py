@@ -32,6 +32,7 @@ def start_health_check(target: Target, address: Address) -> H2Connection:
     service = unquote(address.path[1:]).encode()
     if len(service) > MAX_SERVICE_NAME_BYTES:
         raise ValueError(f"the name of a gRPC service may have at most {MAX_SERVICE_NAME_BYTES} bytes; shorten it")
+    # This is the protobuf encoding of a HealthCheckRequest, whose field 1 is the name of the service.
     message = b"\x0a" + bytes([len(service)]) + service if service else b""
     metadata = {name.lower(): value for name, value in http.custom_headers(target).items()}
     headers = {
@@ -49,6 +50,7 @@ def start_health_check(target: Target, address: Address) -> H2Connection:
         connection.send_headers(STREAM_ID, list((headers | metadata).items()))
     except H2Error:  # its message may contain a header's value
         raise ValueError("a header of the gRPC probe is not allowed in HTTP/2; check its `headers`") from None
+    # gRPC prefixes a message with a "not compressed" byte and its length.
     connection.send_data(STREAM_ID, b"\x00" + len(message).to_bytes(4) + message, end_stream=True)
     return connection
 
@@ -76,6 +78,7 @@ class GrpcConnection(Connection):
     async def _events(self, connection: H2Connection) -> list[events.Event]:
         """Send what is pending, and return the events of the next frame."""
         self._writer.write(connection.data_to_send())
+        # An HTTP/2 frame has a 9-byte header, which begins with 3 bytes of length and 1 byte of type.
         header = await self._reader.readexactly(9)
         length = int.from_bytes(header[:3])
         if length > connection.max_inbound_frame_size:

@@ -65,6 +65,7 @@ def request_head(target: Target, address: Address, length: int) -> h11.Request:
 def _validated_request(
     method: str, path: str, headers: tuple[tuple[str, str], ...], identity: tuple[tuple[str, str], ...]
 ) -> h11.Request:
+    """Build a request in which the last of several `headers` of one name wins. `identity` headers may repeat."""
     unique = {name.lower(): (name.encode(), value.encode()) for name, value in headers}
     repeatable = [(name.encode(), value.encode()) for name, value in identity]
     try:
@@ -103,7 +104,8 @@ class HttpConnection(Connection):
         content = bytearray()
         while isinstance(event := await self._next_event(), h11.Data):
             content += event.data
-        # Surplus bytes would be taken for the response to the next request.
+        # Reuse the connection only if both sides keep it alive and no surplus bytes have arrived, which would be taken
+        # for the response to the next request.
         if parser.our_state is parser.their_state is h11.DONE and not parser.trailing_data[0]:
             parser.start_next_cycle()
             self._reusable = True

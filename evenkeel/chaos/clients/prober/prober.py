@@ -114,6 +114,7 @@ class Prober:
         if self._process is None:
             return
         timeout_s = max((target.timeout_s for target in self._config.targets), default=1.0) + STOP_TIMEOUT_S
+        # `update` holds the lock while it writes. If the process does not read its input, only a kill frees the lock.
         if not self._stdin_lock.acquire(timeout=timeout_s):
             self._kill_reason = f"it did not read its input for {timeout_s:g} s and was killed"
             self._process.kill()

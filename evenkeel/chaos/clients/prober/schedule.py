@@ -67,7 +67,10 @@ class ProbeScheduler:
             self._idle.pop().drop()
 
     async def run(self, first_due: float) -> None:
-        """Send probes until cancelled. The first is due at `first_due` on the monotonic clock."""
+        """Send probes until cancelled. The first is due at `first_due` on the monotonic clock.
+
+        A probe that is late by more than one interval is not sent, and is recorded as skipped.
+        """
         for seq in itertools.count():
             due = first_due + seq * self._target.interval_s
             now = time.monotonic()
@@ -83,6 +86,7 @@ class ProbeScheduler:
 
     async def stop(self) -> None:
         """Wait up to the target's timeout for pending probes, then cancel the rest."""
+        # The second round waits for the cancelled probes to record their samples.
         for timeout_s in (self._target.timeout_s + 0.1, 1.0):
             if self._in_flight:
                 _, late = await asyncio.wait(self._in_flight, timeout=timeout_s)
@@ -90,6 +94,7 @@ class ProbeScheduler:
                     probe.cancel()
 
     async def _probe(self, seq: int, due: float) -> None:
+        """Send one probe, and record its outcome. Keep its connection for reuse if the target allows that."""
         started = time.monotonic()
         connection = None
         status = 0

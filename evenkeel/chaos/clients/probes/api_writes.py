@@ -61,7 +61,11 @@ def _read(rest: Rest, run: str) -> list[StoredWrite]:
 
 
 def read_back(rest: Rest, run: str, samples: Sequence[Sample], *, restores: bool = False) -> ApiWrites:
-    """Return the stored writes of a run whose probe has recorded `samples`, or why they can't be read."""
+    """Return the stored writes of a run whose probe has recorded `samples`, or why they can't be read.
+
+    If an acknowledged write is missing, the list is read once more. `restores` says that the fault returned etcd to a
+    snapshot, and is passed on to the check.
+    """
     acknowledged = {sample.seq for sample in samples if sample.ok}
     try:
         written = _read(rest, run)

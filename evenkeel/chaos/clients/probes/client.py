@@ -104,10 +104,10 @@ class Client:
         file_kinds = ["ConfigMap", "Secret"] if self._is_confidential else ["ConfigMap"]
         for kind in file_kinds:
             pod_manifest.admit_files(self._rest, self.placement.namespace, kind, pod["metadata"])
-        blind = next(filter(mesh.always_succeeds, self.targets), None)
-        if blind is not None and (self.placement.in_mesh or mesh.is_member(admitted)):
+        connect_only = next(filter(mesh.always_succeeds, self.targets), None)
+        if connect_only is not None and (self.placement.in_mesh or mesh.is_member(admitted)):
             raise pod_manifest.KeptOutError(
-                f"a TCP connect to {blind.service} would always succeed through the probe pod's mesh proxy; "
+                f"a TCP connect to {connect_only.service} would always succeed through the probe pod's mesh proxy; "
                 "give that Service a request with `expect_text` under `probes` in the policy"
             )
         return manifest
@@ -207,14 +207,15 @@ class Client:
         """
 
         def silent() -> set[str]:
+            """Return the servers of `obstacles` that have sent no response to some request on their main port."""
             samples = self.recording().samples
             # The pod's own proxy responds with 502 to 504 if it can't connect.
-            limit = HTTPStatus.BAD_GATEWAY if self.placement.in_mesh else math.inf
+            first_proxy_status = HTTPStatus.BAD_GATEWAY if self.placement.in_mesh else math.inf
             return {obstacle.server for obstacle in obstacles} & {
                 network_policy.server_of(target)
                 for target in self.targets
                 if not target.further_port
-                and not any(sample.ok or 0 < sample.status < limit for sample in samples[target.name])
+                and not any(sample.ok or 0 < sample.status < first_proxy_status for sample in samples[target.name])
             }
 
         wait_until(lambda: not silent(), BLOCKED_AFTER_S)
@@ -268,6 +269,7 @@ class Client:
         parsed = inside.parse_log(text.decode(errors="replace"), self._key, self.targets)
         with self._lock:
             self._lines |= {line.number: line for line in parsed}
+            # Each response gives an upper bound for the prober's start on our clock. Keep the lowest bound so far.
             if parsed and responded - parsed[-1].written_at < self._clock_offset:
                 self._clock_offset = responded - parsed[-1].written_at
                 # The offset is uncertain by the duration of the request, plus the interval between two log lines.

@@ -53,9 +53,10 @@ def port_number(port: int | str, template: PodTemplate) -> int:
 
 
 def classify_target(target: Target, template: PodTemplate, *, by_user: bool) -> Target:
-    """Return the target with `probe` and `functional` filled in.
+    """Return the target with its description for reports (`probe`) and the flag `functional` filled in.
 
-    It is functional only if the user defined it, and it is more than a connect or a health check.
+    A request is *functional* if the user defined it and it asks for real work: an HTTP request that is not a health
+    check, or a TCP request with a body and an expected response.
     """
     probe = target.request
     functional = False

@@ -56,6 +56,8 @@ class Witness:
         - The pod was in doubt at that time (see `doubt`).
         - The pod's log was lagging at that time (see `lagged`), and another pod reached the target.
         """
+        # `_blind_until` has an entry for each target that the pod has reached. After a failure that was ignored, it
+        # also hides the successes that follow, so that the pod does not report only its good samples.
         if sample.ok:
             return sample.scheduled > self._blind_until.setdefault(target.name, -inf)
         if target.name not in self._blind_until:  # a new node may not have the routes of Services yet
@@ -95,16 +97,16 @@ class Merger:
         for index, target in enumerate(self._targets):
             slots = range(self._next_slot[index], floor((until - self._zero) / target.interval_s) + 1)
             self._next_slot[index] += len(slots)
-            due = [
+            in_slots = [
                 (witness, slot, sample)
                 for (witness, recording), own_stalls in zip(recordings, stalls, strict=True)
                 for sample in recording.samples[target.name]
                 if (slot := round((sample.scheduled - self._zero) / target.interval_s)) in slots
                 and not inconclusive_reason(sample, own_stalls)
             ]
-            succeeded = {slot for _, slot, sample in due if sample.ok}
+            succeeded = {slot for _, slot, sample in in_slots if sample.ok}
             periods: dict[float, dict[Witness, dict[int, Sample]]] = defaultdict(lambda: defaultdict(dict))
-            for witness, slot, sample in due:
+            for witness, slot, sample in in_slots:
                 if witness.counts(target, sample, any_succeeded=slot in succeeded):
                     period = (slot - slots.start) * target.interval_s // PERIOD_S
                     periods[period][witness][slot] = sample

@@ -83,6 +83,7 @@ def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> li
     def covers(peer: NetworkPolicyPeer, own: ConnectionEnd, other: ConnectionEnd) -> bool:
         """Return whether `peer`, in a rule of a policy that selects the pods `own`, matches the pods `other`."""
         if peer.ip_block is not None:
+            # The pods' addresses are not known here, so only a block of all addresses counts as a match.
             return peer.ip_block.cidr.endswith("/0") and not peer.ip_block.except_
         if peer.namespace_selector is None and own.namespace != other.namespace:
             return False
@@ -115,9 +116,9 @@ def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> li
 
 
 def _servers(rest: Rest, reference: str, number: int) -> Iterator[ConnectionEnd]:
-    """Yield an endpoint for each pod behind the Service NAMESPACE/NAME, except pods on the host network.
+    """Yield a `ConnectionEnd` for each pod behind the Service NAMESPACE/NAME, except pods on the host network.
 
-    `number` is the Service's port or node port. Each endpoint has the container port that it leads to.
+    `number` is the Service's port or node port. Each result has the container port that it leads to.
     """
     namespace, _, name = reference.partition("/")
     pods = rest.readable_items(resource_path("pods", namespace), Pod)

@@ -58,6 +58,8 @@ def candidates(context: ExperimentContext, avoided: Collection[str], near: str =
     A confined run can't read nodes. It takes the nodes and images of the application's pods, and gets a placement for
     each supported architecture.
 
+    The node `near` comes first. In a mesh, each placement also gets the labels and annotations that request a proxy.
+
     Raises:
         RestError: Nodes or pods can't be listed.
     """
@@ -98,6 +100,7 @@ def mesh_member(context: ExperimentContext) -> dict[str, Any] | None:
         members = {text(pod, "metadata.name"): pod for pod in pods if mesh.is_member(msgspec.convert(pod, Pod))}
         if not members:
             continue
+        # The result lists the permissions that are missing.
         if require_permissions(rest, allow("create deletecollection", "pods", "", namespace)):
             continue
         apps = (app for app in context.applications if app.namespace == namespace)
@@ -150,6 +153,7 @@ def _beside(placement: Placement, pod: dict[str, Any], own: Collection[str] = ()
     """Return the placement with the namespace, pull secrets, user, groups and tolerations of an application `pod`."""
     security = mapping(pod, "spec.securityContext") | mapping(_main_container(pod, own), "securityContext")
     ids = {key: security.get(key) for key in ("runAsUser", "runAsGroup", "fsGroup")}
+    # Leave out root, and the IDs of mesh proxies, whose traffic would bypass the proxy.
     identity = {key: value for key, value in ids.items() if value and value not in mesh.PROXY_USERS}
     return replace(
         placement,

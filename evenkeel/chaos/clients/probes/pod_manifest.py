@@ -131,6 +131,7 @@ def resources_within(bounds: Sequence[Manifest]) -> dict[str, dict[str, str]]:
         minimums = [math.ceil(value / scale) for value in values("min", resource)]
         maximums = [value // scale for value in values("max", resource)]
         limit = min([max([wanted_limit, *minimums]), *maximums])
+        # A maximum ratio of limit to request implies a minimum request.
         by_ratio = [math.ceil(limit / ratio) for ratio in values("maxLimitRequestRatio", resource)]
         requests[resource] = f"{min(limit, max([wanted_request, *minimums, *by_ratio]))}{unit}"
         limits[resource] = f"{limit}{unit}"
@@ -159,7 +160,8 @@ def _require_spare_quota(rest: Rest, namespace: str, probe: Pod) -> None:
     own = PodInfo(namespace=namespace, labels=probe.labels, spec=probe.spec)
     for quota in quotas:
         scopes = [term.get("scopeName") for term in mappings(quota.spec, "scopeSelector.matchExpressions")]
-        if "NotTerminating" in (*scopes, *texts(quota.spec, "scopes")):  # the probe pod has a deadline
+        # This scope excludes pods with `activeDeadlineSeconds`, such as the probe pod.
+        if "NotTerminating" in (*scopes, *texts(quota.spec, "scopes")):
             continue
         before = Quota(quota, staying, defaults_known=True)
         after = Quota(quota, [*staying, own], defaults_known=True)

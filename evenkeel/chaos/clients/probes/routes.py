@@ -1,4 +1,8 @@
-"""The routes to an application from inside its cluster: cluster IP, headless Service and NodePort, and cluster DNS."""
+"""The routes to an application from inside its cluster: cluster IP, headless Service and NodePort, and cluster DNS.
+
+A *target* is one request that a prober repeats. A *page* is a GET request that Evenkeel guesses, and a *further* port
+is any port of the application but its main one.
+"""
 
 from __future__ import annotations
 
@@ -45,6 +49,7 @@ def default_targets(
     targets = [DNS_TARGET] if DNS in wanted else []
     for app in applications:
         targets += _on_each_route(rest, app, wanted, partial(_health_check, text), expect=text)
+        # Only the first application must return the text.
         text = ""
     return targets
 
@@ -66,6 +71,7 @@ def _further_pages(rest: Rest, app: Application, wanted: Sequence[str], path: st
     """Yield one GET request for each HTTP container port that the request `main` does not already reach."""
     services, template = services_of(rest, app)
     ports = [(service, port) for service in services for port in service.tcp_ports()]
+    # Start with the container port behind `main`, whose `example` has the number of its Service port.
     covered = {
         health.port_number(port.target, template)
         for service, port in ports
@@ -105,9 +111,9 @@ def _page(path: str, ports: Sequence[ServicePort], template: PodTemplate) -> _Re
     For the path "/", metrics and management ports are skipped, because their home page says nothing about the
     application. A port after the first must be declared as HTTP (see `_declared_scheme`).
     """
-    own = [port for port in ports if path != "/" or MANAGEMENT_PORT_WORDS.isdisjoint(port.name.split("-"))]
-    for port in own:
-        if _scheme(port, template) == "http" and (port is own[0] or _declared_scheme(port) == "http"):
+    eligible = [port for port in ports if path != "/" or MANAGEMENT_PORT_WORDS.isdisjoint(port.name.split("-"))]
+    for port in eligible:
+        if _scheme(port, template) == "http" and (port is eligible[0] or _declared_scheme(port) == "http"):
             return port, health.HealthCheck("http", path, _headers(port, template))
     return None
 

@@ -101,6 +101,7 @@ def _response(calls: Sequence[Call]) -> str:
 
 def _suggested_policy(request: Sent) -> dict[str, Any]:
     """Return a policy fragment with a probe that is more likely to work, judging by the statuses received."""
+    # `example` is the request that was sent, written as an entry of the policy's `probes`.
     probe = dict(request.target.example)
     statuses = {_status(call) for call in request.calls} - {0}
     wants_login = statuses & _ASKS_FOR_LOGIN or request.target.probe.endswith(LOGIN_PAGE)

@@ -3,6 +3,9 @@
 A real HTTP request is sent in up to three ways: on new connections, on kept-alive connections without retries, and in a
 session with cookies. The probers wait `HANG_S` for a response regardless of the request's own timeout, so that a late
 response can be told from no response.
+
+A *target* is one request that a prober repeats. A *page* is a GET request that Evenkeel guesses where the policy
+defines none, and a *further* port is any port of the application but its main one.
 """
 
 from __future__ import annotations
@@ -127,8 +130,9 @@ def allowed_routes(profile: Profile) -> list[str]:
 
 
 def _pages(context: ExperimentContext, app: Application, path: str = "/") -> list[Target]:
-    """Return one GET request to each port of the application that is said to speak HTTP."""
+    """Return one GET request to each HTTP port of the application, named after its Service and any further port."""
     pages = routes.pages(context.rest, app, context.internal_routes, path) if app.service else []
+    # The main port comes first, with one request for each route. Only its first route is used.
     named = [replace(page, name=page.service) for page in pages[:1]]
     named += [replace(page, name=f"{page.service}:{page.further_port}") for page in pages if page.further_port]
     return [replace(page, timeout_s=DEFAULT_TIMEOUT_S) for page in named]
@@ -139,6 +143,7 @@ def _leads_to(target: Target, app: Application) -> bool:
 
 
 def _health_checks(context: ExperimentContext, app: Application) -> list[Target]:
+    """Return the application's default health check for each usable route, those that need no DNS lookup first."""
     wanted = [route for route in context.internal_routes if route != routes.DNS]
     targets = sorted(placements.usable(context, routes.default_targets(context.rest, [app], wanted)), key=is_by_name)
     return [replace(target, interval_s=HEALTH_INTERVAL_S, timeout_s=DEFAULT_TIMEOUT_S) for target in targets]
@@ -218,7 +223,8 @@ def _signs_of_login(page: Target) -> list[Target]:
 def first_responses(sender: Sender, warm_up_s: float) -> list[Sent]:
     """Wait until each request has succeeded or been rejected, and return the calls made to the Services.
 
-    The wait ends after `warm_up_s` seconds at the latest.
+    A request is rejected if it failed in a way that waiting won't cure, such as a 4xx status. The wait ends after
+    `warm_up_s` seconds at the latest.
     """
     for _ in attempts(warm_up_s, POLL_S):
         sent = [series for series in sender.series() if series.target.service]
@@ -273,11 +279,11 @@ def _manners(target: Target) -> Iterator[Target]:
     if target.protocol != "http" or not target.is_real:
         yield target
         return
-    halved = replace(target, interval_s=2 * target.interval_s)
-    yield replace(target, interval_s=min(halved.interval_s, MAX_INTERVAL_S))
-    yield replace(halved, name=target.name + KEPT_ALIVE, reuse=True)
+    half_rate = replace(target, interval_s=2 * target.interval_s)
+    yield replace(target, interval_s=min(half_rate.interval_s, MAX_INTERVAL_S))
+    yield replace(half_rate, name=target.name + KEPT_ALIVE, reuse=True)
     if not target.outside:
-        interval_s = max(halved.interval_s, SESSION_INTERVAL_S)
+        interval_s = max(half_rate.interval_s, SESSION_INTERVAL_S)
         yield replace(target, name=target.name + WITH_COOKIES, cookies=True, interval_s=interval_s)
 
 
@@ -295,9 +301,12 @@ class Sender:
         """Return the calls of each request so far, in the order of the targets."""
         recordings: list[tuple[ProbeRecording, float]] = []
         for pod in self._pods:
-            end = pod.last_line_at  # read first: a later line must not make a sample seem overdue
+            # Read the time before the samples. Otherwise a log line that arrives in between would move `end` past
+            # probes whose samples are not in the recording.
+            end = pod.last_line_at
             recordings.append((pod.recording(), end))
         if self._prober is not None:
+            # The local prober writes its samples in batches, so its file lags a little.
             end = time.monotonic() - 2 * inside.INTERVAL_S
             recordings.append((self._prober.recording(), end))
         by_name = {name: (samples, end) for recording, end in recordings for name, samples in recording.samples.items()}
@@ -332,8 +341,8 @@ def _history(target: Target, samples: Sequence[Sample], end: float, start: float
     missing = [first_due + seq * target.interval_s for seq in numbers if seq not in known]
     in_flight = [due for due in missing if due > end - HANG_S - 1]
     lost = missing[: len(missing) - len(in_flight)]
-    unknown = [sample.scheduled for sample in samples if not sample.outcome.conclusive] + lost
-    return CallHistory(calls, start, end, in_flight, _periods(sorted(unknown), target.interval_s))
+    unmeasured = [sample.scheduled for sample in samples if not sample.outcome.conclusive] + lost
+    return CallHistory(calls, start, end, in_flight, _periods(sorted(unmeasured), target.interval_s))
 
 
 def until_timeout(calls: Sequence[Call], target: Target | None) -> list[Call]:
@@ -365,13 +374,13 @@ def sending(context: ExperimentContext, targets: Sequence[Target], avoided: Coll
         GuardError, JournalError, StateError, LeaseBusyError: As for any change of the cluster.
         ArtifactError, ProberError: A prober can't be built or started.
     """
-    patient = [replace(target, timeout_s=HANG_S) for target in targets]
-    from_pods = [target for target in patient if not target.outside]
+    with_long_timeout = [replace(target, timeout_s=HANG_S) for target in targets]
+    from_pods = [target for target in with_long_timeout if not target.outside]
     candidates = placements.candidates(context, avoided) if from_pods else []
     with ExitStack() as stack:
-        parts = [from_pods[at : at + inside.MAX_TARGETS] for at in range(0, len(from_pods), inside.MAX_TARGETS)]
-        pods = [stack.enter_context(_pod(context, part, candidates)) for part in parts]
-        from_here = [target for target in patient if target.outside]
+        batches = [from_pods[at : at + inside.MAX_TARGETS] for at in range(0, len(from_pods), inside.MAX_TARGETS)]
+        pods = [stack.enter_context(_pod(context, batch, candidates)) for batch in batches]
+        from_here = [target for target in with_long_timeout if target.outside]
         yield Sender(targets, pods, stack.enter_context(_prober(context, from_here)) if from_here else None)
 
 

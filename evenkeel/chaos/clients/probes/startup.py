@@ -58,6 +58,8 @@ def dry_run(context: ExperimentContext, profile: Profile) -> str:
     """
     if not context.internal_routes or not (candidates := placements.candidates(context, ())):
         return ""
+    # The policy's in-cluster probes reach the pod in a Secret. If there are any, mark the stand-in target as one of
+    # them, so that the dry run covers that Secret too.
     probes = (probe for defined in profile.probes.values() for probe in defined)
     needs_secret = any(not (probe.url or probe.service_proxy) for probe in probes)
     target = replace(routes.DNS_TARGET, from_profile=needs_secret)

@@ -2,6 +2,9 @@
 
 The pods keep probing while the API is down, and their logs are read afterwards. If one pod's log falls behind the
 others, that pod was evicted, has ended or is cut off. In each case it is replaced by another pod.
+
+A pod is *starting* until its log has been seen to advance. A *retired* pod's log is no longer read, and the pod is
+deleted in the next round. The supervisor keeps its samples until they are merged.
 """
 
 from __future__ import annotations
@@ -140,6 +143,7 @@ class Supervisor:
         self._until = until
 
         def arrived() -> list[bool]:
+            """Return for each pod whether its log is far enough to have the result of every probe due by `until`."""
             return [pod.client.last_line_at > until + self._slowest_s for pod in self._pods if not pod.retired]
 
         if self._thread.is_alive() and wait_until(lambda: any(arrived()), self._slowest_s + FINAL_LOG_READ_TIMEOUT_S):
@@ -163,11 +167,13 @@ class Supervisor:
             pod.retire()
 
     def _look_after(self) -> None:
+        """Supervise the pods until stopped. Then write the remaining samples, and the end marker of the file."""
         try:
             with closing(Writer(self.path, self._targets)) as writer:
                 while not self._stopped.wait(POLL_S / 2):
                     self._step(writer)
                 for pod in self._pods:
+                    # A pod whose log ends early may have been lost, so its last failures must not count.
                     if pod.client.last_line_at < self._until:
                         pod.retire()
                 self._merge(writer, min(self._until, time.monotonic()))
@@ -182,11 +188,13 @@ class Supervisor:
         nodes, now = self._nodes(), time.monotonic()
         self._examine(nodes, now)
         self._retire_spare(nodes, now)
-        # A written sample can't be withdrawn if its pod turns out to be in trouble, so writing lags the slowest log.
-        read = [pod.client.last_line_at for pod in self._pods if not pod.retired and not pod.is_starting]
-        settled = min(min(read, default=-inf) - 2 * MARGIN_S - self._slowest_s, self._until)
+        # A written sample can't be withdrawn if its pod later turns out to be in trouble. So samples are written only
+        # well behind the slowest log, and in whole periods of `PERIOD_S`.
+        log_ends = [pod.client.last_line_at for pod in self._pods if not pod.retired and not pod.is_starting]
+        settled = min(min(log_ends, default=-inf) - 2 * MARGIN_S - self._slowest_s, self._until)
         if settled >= self._merged_until + PERIOD_S:
             self._merge(writer, settled - (settled - self._merged_until) % PERIOD_S)
+        # Create no more pods once `finish` has set the end of the observation.
         if self._until == inf:
             with suppress(ClusterError, ArtifactError):  # the time without pods becomes a gap
                 self._replenish(nodes, now)
@@ -254,6 +262,7 @@ class Supervisor:
             return
         self._searched = now
         candidates = [candidate for candidate in placements.candidates(self._context, ()) if candidate.name in free]
+        # Nodes on which a pod has failed come last, and the most recent failure at the very end.
         candidates.sort(key=lambda candidate: self._failed.get(candidate.name, -inf))
         # Pick nodes from across the list, because nodes with similar names tend to be drained together.
         stride = max(1, len(candidates) // missing)
@@ -268,6 +277,7 @@ class Supervisor:
             pod.client.start(POLL_S, READ_TIMEOUT_S)
 
     def _merge(self, writer: Writer, until: float) -> None:
+        """Write the merged samples of all pods up to the time `until`, and free the log lines that they came from."""
         recordings = [(pod.witness, pod.client.recording()) for pod in self._pods if not pod.is_starting]
         for sample in self._merger.merge(recordings, until):
             writer.add(sample)

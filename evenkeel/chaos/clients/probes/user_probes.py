@@ -215,6 +215,7 @@ def _inside(
         if route in context.internal_routes
     ]
     if len(targets) > 1:
+        # In a service mesh, drop the routes that a probe pod can't measure, unless that would leave none.
         targets = placements.usable(context, targets) or targets
     if not targets:
         needed = " or ".join(addresses) or "a route to this Service"
@@ -224,6 +225,7 @@ def _inside(
         )
     for target in targets:
         _check(target)
+        # This raises if the request is too large for the in-cluster prober. The result is not needed.
         inside.request_entry(target)
     return [health.classify_target(target, template, by_user=True) for target in targets]
 
@@ -264,6 +266,8 @@ def _outside(context: ExperimentContext, target: Target, template: PodTemplate, 
             "the service proxy uses the cluster's TLS settings and credentials; "
             "remove the probe's own TLS settings and credentials"
         )
+    # Check and classify the request as the application sees it, without the prefix of the proxy. Then copy the result
+    # into a target on the API server.
     direct = msgspec.structs.replace(target, url=f"http://service{path[prefix.end() :]}")
     _check(direct)
     classified = health.classify_target(direct, template, by_user=by_user)

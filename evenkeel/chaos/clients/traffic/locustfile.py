@@ -52,6 +52,7 @@ def configured(settings: Settings, profile: Profile) -> Traffic | None:
         "spawn_rate": settings.locust_spawn_rate,
     }
     given = {name: value for name, value in options.items() if value}
+    # The policy's locustfile and host do not apply to a test of another application.
     defaults = (
         profile.traffic if settings.policy_traffic else replace(profile.traffic, locustfile="", host="", service="")
     )
@@ -126,7 +127,8 @@ class Locust:
             "shape": shape,
         }
         environment = {**os.environ, "EVENKEEL_LOCUST_CONFIG": msgspec.json.encode(config).decode()}
-        if shape is not None:  # the files are our own, so the user's variables are not meant for them
+        # A load shape runs Evenkeel's own files, which the user's Locust variables must not affect.
+        if shape is not None:
             environment = {
                 name: value for name, value in environment.items() if not name.startswith(("LOCUST_", "LOAD_"))
             }
@@ -148,6 +150,7 @@ class Locust:
     def wait_imported(self) -> list[str]:
         """Wait until the locustfile is imported, and return its hosts. Raises `LocustfileError`."""
         for _ in attempts(IMPORT_TIMEOUT_S, every_s=0.05):
+            # Read this before the records, so that a process that reports its hosts and then exits is not an error.
             exit_reason = self.exit_reason
             if (hosts := self.recording().hosts) is not None:
                 return hosts

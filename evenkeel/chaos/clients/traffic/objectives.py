@@ -138,7 +138,8 @@ class Objectives:
         time.sleep(step_s)  # the last step must not lie in the future
         labelled = self._prometheus.evaluate_range(objective.query, steps)
         result = [msgspec.structs.replace(series, labels={}) for series in labelled]  # a label may hold a secret
-        # Prometheus repeats the last sample for five minutes, so a value does not show that anything was scraped.
+        # Prometheus repeats the last sample for five minutes, so a value does not show that anything was scraped. Check
+        # the age of the samples too, and mark the reading as incomplete if the scrapes stopped at some point.
         for selector, times in sample_times.items():
             ages = self._prometheus.evaluate_range(f"time() - max(timestamp({selector}))", steps)
             if max(times) < end or any(age > MAX_SAMPLE_AGE_S for series in ages for age in series.values):
@@ -181,6 +182,10 @@ class ObjectivesOnKind(Objectives):
             progress.report("waiting until the objectives are met")
 
     def _read(self, objective: Objective, start: float, end: float, deadline: float) -> Reading:
+        """Return the reading, marked so that an unknown result does not affect the verdict of the fault.
+
+        The reading has a `problem`, and so can't pass, if the objective was missed before the fault or has no series.
+        """
         if problem := self._missed_before.get(objective.query):
             reading = Reading(problem=f"without a disruption, {problem}")
         else:
@@ -219,7 +224,7 @@ def configured(settings: Settings, profile: Profile, cluster: Cluster) -> Object
 
 
 def checks(objectives: Sequence[Objective], readings: Mapping[str, Reading]) -> list[Check]:
-    """Return the check of each objective."""
+    """Return the check of each objective. An unknown one affects the verdict only if its reading `is_required`."""
     return [
         Check(
             name=CHECK_NAME,

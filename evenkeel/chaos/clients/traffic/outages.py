@@ -70,32 +70,33 @@ def measure(
 ) -> Target:
     """Return the outage, latency and verdict for the `requests` of one name.
 
-    `requests` are ordered by their start, and are complete up to the time `until`. `limit_s` is the longest outage
-    allowed, or None if the requests are only observed. In that case any failure makes the verdict unknown. Failures are
-    blamed on the disruption only if the same request was seen to work without errors before it.
+    `period` has the times of the disruption. `requests` are ordered by their start, and are complete up to the time
+    `until`. `limit_s` is the longest outage allowed, or None if the requests are only observed. In that case any
+    failure makes the verdict unknown. Failures are blamed on the disruption only if the same request was seen to work
+    without errors before it.
 
     The counts in the result cover the disruption, and its timeline covers the whole run.
     """
-    baseline, affected = split(requests, period.start, timeout_s)
-    outage = compute_outage(affected, since=period.start, until=until)
+    baseline, since_start = split(requests, period.start, timeout_s)
+    outage = compute_outage(since_start, since=period.start, until=until)
     # An outage that was still going on at the rollback or at the end might have lasted longer.
     ends = (until,) if period.rollback is None else (period.rollback, until)
-    cut_short = any(is_failing(affected, at, RESOLUTION_S) for at in ends)
-    during = [request for request in affected if request.start < period.end]
-    # A failure after the rollback is still due to the fault.
+    cut_short = any(is_failing(since_start, at, RESOLUTION_S) for at in ends)
+    during = [request for request in since_start if request.start < period.end]
+    # A failure after the rollback is still due to the fault, so the count extends to the last failed request.
     last_failure = outage.windows[-1].last_failed if outage.failed else -math.inf
-    counted = [request for request in affected if request.start < period.end or request.start <= last_failure]
+    counted = [request for request in since_start if request.start < period.end or request.start <= last_failure]
     if limit_s is None:
         verdict = Verdict.UNKNOWN if outage.failed else Verdict.PASS
-        reason = describe_failures(affected)
+        reason = describe_failures(since_start)
     elif errors := describe_failures(baseline):
         verdict, reason = Verdict.UNKNOWN, f"it failed already before the disruption ({errors})"
     elif outage.failed and not baseline:
         verdict, reason = Verdict.UNKNOWN, f"it failed, but was never sent before the disruption: {MORE_REQUESTS_HINT}"
     elif outage.exceeds(limit_s):
-        verdict, reason = Verdict.FAIL, describe_failures(affected)
+        verdict, reason = Verdict.FAIL, describe_failures(since_start)
     else:
-        reason = _doubt(affected, len(during), outage, limit_s, cut_short=cut_short)
+        reason = _doubt(since_start, len(during), outage, limit_s, cut_short=cut_short)
         verdict = Verdict.UNKNOWN if reason else Verdict.PASS
     return msgspec.structs.replace(
         outage.as_target(name, TRAFFIC_KIND, period.format_timestamp),
@@ -108,7 +109,7 @@ def measure(
         latency=Latency(
             before=latency_quantiles(baseline),
             during=latency_quantiles(during),
-            after=latency_quantiles(affected[len(during) :]),
+            after=latency_quantiles(since_start[len(during) :]),
         ),
         timeline=timeline(requests, period.start if period.injected is None else period.injected),
     )
@@ -118,6 +119,9 @@ def _doubt(affected: Sequence[Call], sent_during: int, outage: Outage, limit_s: 
     """Return why an outage over the limit can't be ruled out, or an empty string if it can.
 
     The caller has already established that the requests don't prove such an outage.
+
+    `affected` are the requests since the disruption began, and `sent_during` is how many were sent while it lasted.
+    `cut_short` says that requests still failed at the rollback or at the end.
     """
     if cut_short:
         return f"it still failed at the rollback or at the end ({describe_failures(affected)})"
@@ -126,6 +130,7 @@ def _doubt(affected: Sequence[Call], sent_during: int, outage: Outage, limit_s: 
     if outage.at_most > max(limit_s, RESOLUTION_S):
         silence = f"none succeeded for {outage.at_most:.1f} s"
         return f"{silence}, which may hide an outage over {limit_s:g} s: {MORE_REQUESTS_HINT}"
+    # Look for intermittent failures again, with fewer bursts of failures than it takes to prove a partial outage.
     if (sparse := outage.partial(min_bursts=3)).length > limit_s:
         return f"{sparse.share:.0%} failed for {sparse.length:.1f} s, but too few were sent: {MORE_REQUESTS_HINT}"
     return ""

@@ -102,6 +102,7 @@ class LocustRecording(Struct):
 
         A request that has taken longer than `timeout_s` is a failed one, whether or not it has ended.
         """
+        # `split` sets aside the requests that a slow or broken relay to the Service may have affected.
         return {name: self.gaps.split(requests)[0] for name, requests in self._sent(timeout_s).items()}
 
     def unmeasured(self, timeout_s: float) -> list[Period]:
@@ -151,7 +152,7 @@ class LocustRecording(Struct):
         return problems + [f"a task raised {text} ({count} ×)" for text, count in exceptions.most_common(3)]
 
     def redacted(self) -> LocustRecording:
-        """Return a copy without the credentials that the names of its requests may have."""
+        """Return a copy without the requests of `on_start`, and without credentials in the names of the others."""
         public = cache(redact.message)
         statuses = [replace(old, pending=[(public(name), at) for name, at in old.pending]) for old in self.statuses]
         requests = [replace(request, name=public(request.name)) for request in self.requests if not request.in_on_start]

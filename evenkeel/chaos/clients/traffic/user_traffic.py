@@ -36,6 +36,9 @@ CPU_HINT = "use fewer users, or give them a wait_time"
 class UserTraffic:
     """A running locustfile. `limit_s` is the longest outage allowed for each request; None only observes them.
 
+    Requests are grouped by their name in Locust. A name is *evaluated* unless the policy lists it under
+    `traffic.observe_only`.
+
     Raises:
         LocustfileError: There is no such file.
     """
@@ -81,6 +84,7 @@ class UserTraffic:
         for name, requests in self._evaluated(recording).items():
             if name == OTHER_NAMES:
                 raise LocustfileError(traffic, TOO_MANY_NAMES)
+            # A slow or broken relay to the Service has made all requests of this name unusable.
             if not requests:
                 raise LocustfileError(traffic, path_gaps.describe(recording.unmeasured(traffic.timeout_s)))
             if all(request.error for request in requests):
@@ -111,7 +115,7 @@ class UserTraffic:
         """Return the requests so far, for running traffic whose warm-up ended at `start`.
 
         The history also says when Locust itself stalled, and lists the problems because of which failures may have gone
-        unnoticed. Locust's status counts only from the time at which all users ran.
+        unnoticed. Locust's periodic status reports are ignored until all users have started.
         """
         traffic = self._traffic
         recording = self._locust.recording()

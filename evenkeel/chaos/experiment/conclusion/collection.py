@@ -149,8 +149,8 @@ def _live_checks(run: ExperimentRun, measurement: Measurement) -> list[Check]:
 
     A history stores only the results of these checks, because they can't be evaluated again later.
     """
-    observed = observations.fault_checks(run)
-    checks = [*run.checks, *(recoveries.allow_for_early_end(observed) if run.cut_short else observed)]
+    fault_checks = observations.fault_checks(run)
+    checks = [*run.checks, *(recoveries.allow_for_early_end(fault_checks) if run.cut_short else fault_checks)]
     if unmatched := measurement.profile_probes.unmatched_services:
         message = f"not sent to {', '.join(unmatched)}: --app names no workload behind it"
         checks.append(Check(name="probes", verdict=NOT_APPLICABLE, message=message, affects_verdict=False))

@@ -2,6 +2,9 @@
 
 Each disruption, such as a drain or a rollout, gets one entry with the outages that it caused. A last entry covers the
 rest of the time.
+
+A *subject* is one request that is sent repeatedly to a service, and a *window* is one outage of that request. A
+disruption's *losses* are the pods that it took out of service.
 """
 
 from __future__ import annotations
@@ -103,6 +106,7 @@ def results(observation: Observation) -> list[Result]:
         name = subject.target.name
         causes = Causes(observation.disruptions, subject.row.name, subject.needs)
         groups[()][name] = []
+        # A disruption that took a pod of this service gets a result even if it caused no outage.
         for disruption in observation.disruptions:
             if any(loss.service == subject.row.name for loss in disruption.losses):
                 groups[disruption,][name] = []
@@ -137,14 +141,15 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
         scenarios = [Scenario.UPGRADE]
     else:
         scenarios = []
-    whole = observation.period
+    # The result covers the disruptions and their outages, but nothing from before the observation began.
+    observed = observation.period
     spans = [*map(period_of, group), *(window for outages in windows.values() for window in outages)]
-    period = Interval(max(whole.start, min(span.start for span in spans)), max(span.end for span in spans))
-    start = max(whole.start, min(disruption.start for disruption in group))
+    period = Interval(max(observed.start, min(span.start for span in spans)), max(span.end for span in spans))
+    start = max(observed.start, min(disruption.start for disruption in group))
     # A single drain or rollout that was observed completely counts as a test of the services that it hit.
     is_single_test = len(group) == 1 and scenarios[0] in (Scenario.DRAIN, Scenario.ROLLOUT)
     tested = set()
-    if is_single_test and observation.continuous and period.end <= whole.end:
+    if is_single_test and observation.continuous and period.end <= observed.end:
         tested = {service for service in {loss.service for loss in first.losses} if first.tested(service)}
     targets = []
     for subject in observation.subjects:
@@ -179,7 +184,7 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
         ),
         started=observation.clock.format_timestamp(period.start),
         injected=observation.clock.format_timestamp(start),
-        finished=observation.clock.format_timestamp(min(period.end, whole.end)),
+        finished=observation.clock.format_timestamp(min(period.end, observed.end)),
         targets=targets,
     )
     return _judged(result)
@@ -191,10 +196,11 @@ def _remainder(observation: Observation, windows: Mapping[str, Sequence[Window]]
     targets = []
     for subject in observation.subjects:
         limit = observed_limit(observation.policy, subject.row, ())
-        own = windows[subject.target.name]
-        target = _target(observation, subject, own, period, period.start, limit, whole=True)
+        unexplained = windows[subject.target.name]
+        target = _target(observation, subject, unexplained, period, period.start, limit, whole=True)
         samples = POD_SAMPLES_FILE if subject.inside else SAMPLES_FILE
-        targets.append(replace(target, samples=samples, timeline=target.timeline if own else []))
+        # Keep the timeline only for a request that has such an outage.
+        targets.append(replace(target, samples=samples, timeline=target.timeline if unexplained else []))
     result = Result(
         name=REMAINDER,
         title="The observation, apart from its disruptions",

@@ -48,7 +48,10 @@ def save(history: msgspec.Struct, path: Path) -> None:
 
 
 def _without_messages(value: Any) -> Any:
-    """Return a copy of the JSON `value` in which errors of calls and of the test keep their type but no message."""
+    """Return a copy of the JSON `value` in which errors of calls and of the test keep their type but no message.
+
+    A call is recognized by its key `duration_s`, and a history with a test's result by its keys `format` and `test`.
+    """
     if isinstance(value, list | tuple):
         return list(map(_without_messages, value)) if value and isinstance(value[0], dict | list | tuple) else value
     if not isinstance(value, dict):

@@ -1,4 +1,8 @@
-"""Starts probe pods on two nodes that the fault does not affect, and collects their samples."""
+"""Starts probe pods on two nodes that the fault does not affect, and collects their samples.
+
+A *page* is a `GET /` request, which is tried on an application for which the user has defined no request. A *client* is
+a running probe pod.
+"""
 
 from __future__ import annotations
 
@@ -84,6 +88,7 @@ def possible_pages(run: ExperimentRun, measurement: Measurement) -> list[Target]
     defined = (*probes.inside, *probes.outside, *user_probes.from_options(context, run.settings))
     covered = {target.application for target in defined} | ({context.app} if _expected_text(run) else set())
     others = [app for app in context.applications if str(app) not in covered]
+    # If two applications share a Service, the earlier one gets the request, because it is inserted last.
     pages = {
         page.name: page for app in reversed(others) for page in routes.pages(context.rest, app, context.internal_routes)
     }
@@ -110,7 +115,9 @@ def planned_targets(run: ExperimentRun, measurement: Measurement) -> list[Target
     for target in placements.usable(context, defaults):
         if target.application not in covered:
             targets.setdefault(target.name, target)  # two applications may share a Service
+    # Slow the probes down if other clients send the same requests.
     planned = map(_beside_traffic, targets.values()) if measurement.is_beside_traffic else targets.values()
+    # For a fault on the calls to a dependency, each request to a caller is also sent with a long timeout.
     return long_timeouts.with_copies(context, list(planned))
 
 
@@ -159,7 +166,11 @@ def start(run: ExperimentRun, measurement: Measurement) -> None:
 
 
 def affected_nodes(fault: Fault, victim: Victim) -> frozenset[str]:
-    """Return the nodes that the fault disrupts. A fault on pods or on a single process does not affect their node."""
+    """Return the nodes that the fault disrupts as a whole.
+
+    These are the victim's nodes, if the victim is a node or the fault needs more than running a command there
+    (`NODE_EXEC`), such as cutting the power. A fault on pods or on a single process does not affect their node.
+    """
     return (
         frozenset(victim.nodes)
         if victim.kind == "Node" or fault.requirements.capabilities - {Capability.NODE_EXEC}
@@ -210,4 +221,5 @@ def read_back(measurement: Measurement, until: float) -> None:
         slowest = max(
             [TIMEOUT_S, *(target.timeout_s for target in probe_client.targets if target.kind != LONG_TIMEOUT)]
         )
-        probe_client.read_back(until + slowest - TIMEOUT_S)  # a probe is logged when it ends
+        # A probe is logged when it ends, so read on for as long as the slowest timeout exceeds the default one.
+        probe_client.read_back(until + slowest - TIMEOUT_S)

@@ -22,7 +22,11 @@ def read_baselines(run: ExperimentRun, measurement: Measurement) -> None:
 
 
 def audit(run: ExperimentRun, measurement: Measurement, stage: Stage) -> None:
-    """Add a check for each control that must have a finding about the victim at this `stage`."""
+    """Add a check for each control that must have a finding about the victim at this `stage`.
+
+    Before the injection, the control must warn of a risk in the victim itself. Later, it must have a new finding about
+    the victim's node.
+    """
     is_risk = stage is Stage.BEFORE_INJECTION
     about = run.victim.name if is_risk else run.victim.node
     when = audit_detection.BEFORE_FAULT if is_risk else audit_detection.DURING_FAULT

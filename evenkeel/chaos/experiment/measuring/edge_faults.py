@@ -41,6 +41,7 @@ def finish(run: ExperimentRun, measurement: Measurement) -> None:
     if victim.edges[0].impairment is Impairment.BLOCK:
         progress.report("resetting the connections")
         edge_filters.reset_connections(run.context.with_guard(guard.check, run.monitor.change), victim)
+        # Leave the fault in place a little longer, so that the callers' attempts to reconnect can be counted.
         for _ in attempts(REFUSAL_S, POLL_S):
             guard.check()
             run.monitor.check()
@@ -86,6 +87,7 @@ def _observe(run: ExperimentRun, number: int, before: States, after: States) -> 
         hit_packets=edge_filters.hit_packets(before, number),
         surviving_connections=len(survivors) if blocked else 0,
         earlier_sockets=_sockets(edge, after),
+        # Only a fault that drops all packets resets the connections, so no other needs a reconnection.
         reconnected=not blocked or any(state.connection_attempts.get(number) for state in after.values()),
     )
 

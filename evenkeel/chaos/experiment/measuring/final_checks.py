@@ -38,9 +38,11 @@ def run_final_checks(run: ExperimentRun, measurement: Measurement) -> None:
         message = f"only namespace {namespace} was observed: not nodes, the control plane or API writes"
         run.checks.append(Check(name="cluster", verdict=UNKNOWN, message=message, affects_verdict=False))
     else:
+        # A fault that restores etcd from a snapshot is expected to lose some of the acknowledged writes.
         restores = run.fault.disruption.loses_writes
         measurement.api_writes = api_writes.read_back(run.context.rest, run.id, samples["api-write"], restores=restores)
     try:
+        # An `Eventually` check waits for its condition, up to the policy's time limit for it.
         for wait in by_type(run.fault.checks, Eventually):
             run.checks += wait.evaluate(run.context, run.victim, run.profile.budget(run.fault.id, wait.objective))
         for check in by_type(run.fault.checks, AfterRollback):
@@ -50,7 +52,10 @@ def run_final_checks(run: ExperimentRun, measurement: Measurement) -> None:
 
 
 def _check_observations(run: ExperimentRun, measurement: Measurement) -> None:
-    """Read etcd's leader again, and check which control-plane pods have restarted."""
+    """Record etcd's leader after the fault, and check that only the expected control-plane pods have restarted.
+
+    The leader is read only if it was also read before the fault.
+    """
     fault = run.fault
     observer = run.observer
     if (before := measurement.etcd_leadership[0]) is not None:

@@ -96,18 +96,20 @@ def _await_recovery(
         raise UnusableMetricsError(
             f"can't check whether Prometheus at {prometheus.address} monitors this cluster: {error}"
         ) from error
+    # This first query only finds the scrape interval, from which the waiting times follow.
     period = _period(prometheus, run, first_clock, probed_until, next_fault, MAX_LOOKBACK_S)
     interval_s = scrape_interval(period.up_series) or 0.0
-    patience_s = 2 * interval_s + SCRAPE_MARGIN_S
+    catch_up_s = 2 * interval_s + SCRAPE_MARGIN_S
     until_second_scrape_s = 0.0 if period.healthy is None else period.healthy + 2 * interval_s - period.now
     time.sleep(max(reliability.MIN_CLOCK_COMPARISON_GAP_S, min(until_second_scrape_s, max_wait_s)))
     while True:
         clock = prometheus.clock()
+        # This is how far this machine's wall clock has jumped since the run began.
         clock_step_s = time.time() - run.clock.to_unix_time(time.monotonic())
-        period = _period(prometheus, run, clock, probed_until, next_fault, lookback_s=patience_s)
+        period = _period(prometheus, run, clock, probed_until, next_fault, lookback_s=catch_up_s)
         problem = reliability.clock_problem(first_clock, clock, clock_step_s)
         problem = problem or reliability.target_problem(period.up_series, node_names)
-        timed_out = time.monotonic() - started > min(patience_s, max_wait_s)
+        timed_out = time.monotonic() - started > min(catch_up_s, max_wait_s)
         sample_problem = reliability.sample_problem(period)
         if problem or (sample_problem and timed_out):
             raise UnusableMetricsError(
@@ -121,10 +123,11 @@ def _await_recovery(
             errors={errors.query(rule): _error_counts(prometheus, period, rule) for rule in rules},
             etcd_leaders=_samples(prometheus, period, recovered.ETCD_IS_LEADER_METRIC),
         )
+        # The cluster was seen to be healthy again, but the series don't show that yet.
         lags_behind_cluster = period.healthy is not None and any(
             seen.verdict == FAIL for seen in observations(metrics, rules)
         )
-        has_other_fault = run.is_nested or next_fault < run.times.healthy + patience_s
+        has_other_fault = run.is_nested or next_fault < run.times.healthy + catch_up_s
         if lags_behind_cluster and timed_out and has_other_fault:
             raise UnusableMetricsError("another fault was in place before Prometheus could show the recovery")
         if timed_out or not (sample_problem or lags_behind_cluster):
@@ -204,6 +207,9 @@ def _error_counts(prometheus: Prometheus, period: QueryPeriod, rule: ErrorRatio)
 
     Failures are read as raw samples, because `increase()` misses the first occurrence of a status code, which is the
     usual case. The total has many series, so the server sums it.
+
+    `rule.all` selects the counters of all requests, and `rule.failed` those of the failed ones. The result has the
+    total since the injection, and the total of the last few scrapes in which requests were sent.
     """
 
     def requests(over_s: float, until: float) -> float | None:

@@ -49,7 +49,8 @@ def build_prober(run: ExperimentRun) -> None:
 def _define_probes(run: ExperimentRun, measurement: Measurement) -> list[preflight.Refusal]:
     """Resolve the user's probes into `measurement`, and return a refusal for each permission that they lack.
 
-    Raises `ProbeError` if a probe is invalid, and `RestError` if a request fails.
+    Raises `ProbeError` if a probe is invalid, `NotStartedError` if nothing would measure the application, and
+    `RestError` if a request fails.
     """
     context = run.context
     measurement.profile_probes = user_probes.from_profile(context, run.profile)

@@ -58,6 +58,8 @@ class ProbeStatus(Clients):
     def outage_over(self, limit_s: float) -> str:
         """Describe an outage of more than `limit_s` seconds, or return an empty string.
 
+        This looks at the locustfile's requests, the prober, and the probe pods on nodes that the fault does not affect.
+
         Raises:
             NoProbesError: It can't be measured.
         """

@@ -46,6 +46,7 @@ def start(run: ExperimentRun, measurement: Measurement) -> None:
     """
     context = run.context
     fault = run.fault
+    # The write probes create ConfigMaps, so record their removal in the journal before the first is sent.
     if not context.cluster.confined_to:
         removal = rollback(remove_writes, "remove what the prober wrote", context.cluster, {"run": run.id})
         run.active_session.journal.record("", removal)

@@ -35,6 +35,8 @@ def read(context: ExperimentContext, settings: Settings, profile: Profile) -> di
     backends = cache(partial(_read_backends, settings, profile))
 
     def names_of(app: Application) -> dict[str, ServiceNames]:
+        # Building the model of the cluster takes more requests and permissions than matching selectors. It is needed
+        # only for tiers, and to recognize a system that elects a leader.
         may_elect_leader = app.kind != DEPLOYMENT
         modelled = in_model(backends(app.namespace), app) if has_tiers or may_elect_leader else {}
         try:

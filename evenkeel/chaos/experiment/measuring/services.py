@@ -27,8 +27,10 @@ from evenkeel.kube.clusters.cluster import ClusterError
 def hits_application(run: ExperimentRun, victim: Victim) -> bool:
     """Return whether a fault on `victim` disrupts the application under test.
 
-    A fault can do so without killing a pod, as when it stops the kubelet of the application's node. Only a node or zone
-    that the test has named may have nothing to do with the application.
+    It does if the victim has Ready pods of the application (`replicas`) or is in its namespace. It also does if the
+    experiment's target is meant to test the application, even if it kills no pod, as when it stops the kubelet of the
+    application's node. That last rule does not apply to a node or zone that the test has named, which may have nothing
+    to do with the application.
     """
     is_place_named = isinstance(run.context.on, NamedNode | NamedZone)
     is_aimed_at_application = run.experiment.target in run.fault.application_targets and not is_place_named
@@ -101,6 +103,7 @@ def results(run: ExperimentRun, measurement: Measurement) -> list[tuple[Applicat
         return untested if measurement.is_refused or measurement.clients else []
     user_requests = _locust_requests(run, measurement)
     speaks_http = any(target.protocol != "tcp" for target, _ in sent if target.application == run.context.app)
+    # The writes of --data test the first application only if it is not an HTTP service.
     user_requests += ["the writes of --data"] if run.settings.data_url and not speaks_http else []
     # The locustfile and --data count as a test of the application that the user has named. They don't count for an
     # application that a plan has chosen among several.
@@ -127,7 +130,7 @@ def _judge(run: ExperimentRun, app: Application, sent: Sequence[Sent]) -> Servic
 
 
 def _to(app: Application, sent: Sequence[Sent]) -> list[Sent]:
-    """Return the requests in `sent` that went to `app`."""
+    """Return the requests in `sent` that went to `app`; for a custom resource, only those to its named Service."""
     own = [request for request in sent if request.target.application == str(app)]
     return [request for request in own if not app.is_custom or request.target.service.endswith(app.service)]
 

@@ -19,12 +19,13 @@ def refusals(run: ExperimentRun, victim: Victim) -> list[Refusal]:
     """
     cluster, requirements = run.context.cluster, run.fault.requirements
     if requirements.capabilities_for(run.experiment.target):
-        # A run that holds the Lease creates the privileged pod's namespace, so it also sees the admission rules that
-        # apply only there.
+        # Check that the privileged pod on the node would be admitted. Only a run that holds the Lease may change the
+        # cluster, so only then is the pod's namespace created, which also tests the rules that apply only there.
         cluster.check_node_access(read_only=not safety_session.holds_lease(cluster))
     try:
         if requirements.dry_run is not None:
             requirements.dry_run(run.context, victim)
+        # A confined run keeps its Lease in the user's namespace, whose admission rules may reject it.
         if cluster.confined_to and not safety_session.holds_lease(cluster):
             RunLease(run.context.rest, "dry-run", cluster.confined_to).dry_run()
     except RestError as error:

@@ -43,7 +43,9 @@ class BlastRadius(msgspec.Struct, frozen=True):
 def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> BlastRadius:
     """Return the blast radius of `fault` on `victim`, combined with the faults of the other open blocks.
 
-    If the blast radius can't be determined, the result has `error` set.
+    If the blast radius can't be determined, the result has `error` set. If the fault can't tell which pods it hits, all
+    pods that it might hit are checked for lasting damage. If the API can't be read, that check is impossible, so the
+    result has a refusal that even --accept-outage does not override (`irreversible`).
     """
     try:
         try:
@@ -75,7 +77,8 @@ def of_footprints(context: ExperimentContext, footprints: Sequence[Footprint]) -
         namespaces = {""}
     pods = [pod for namespace in namespaces for pod in read_pods(context.rest, namespace)]
     victims = [pod for pod in pods if _may_replace(footprints, pod)]
-    # A fault that is already in place has checked its own pods, and may have staged an update itself.
+    # Skip the pods of faults that are already in place. They were checked before, and such a fault may itself have
+    # changed their template, which would look like a pending update here.
     unchecked = [pod for pod in victims if not _may_replace(others, pod)]
     under_test = [target.app for target in targeted(context)]
     return BlastRadius(
@@ -112,7 +115,10 @@ def _may_replace(footprints: Sequence[Footprint], pod: Pod) -> bool:
 
 
 def refusals(radius: BlastRadius, settings: Settings, profile: Profile, *, disposable: bool) -> list[Refusal]:
-    """Return a refusal if `radius` has a service whose outage the user has not accepted, or if it is unknown."""
+    """Return a refusal if `radius` has a service whose outage the user has not accepted, or if it is unknown.
+
+    On a `disposable` cluster, such as kind, the outage of its own add-ons is always accepted.
+    """
     if settings.accept_outage:
         return []
     advice = "to run the fault anyway, add --accept-outage"

@@ -74,6 +74,9 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
 def prepare(run: ExperimentRun) -> None:
     """Choose the victim and record its rollback.
 
+    This also saves any old revision that a rollout would prune, creates the objects that the fault needs (`setup`), and
+    connects to the victim's nodes.
+
     Raises:
         NoVictimError: The cluster has nothing that this fault could hit.
         RefusedError: The victim must not be hit.
@@ -105,6 +108,7 @@ def _require_own_rollback(run: ExperimentRun, rollback: Rollback) -> None:
     """
     pending = [entry.rollback for entry in run.active_session.journal.pending()]
     is_shared = any((other.action, other.args) == (rollback.action, rollback.args) for other in pending)
+    # `persistence` is set for a fault that stays in place, unlike a single event such as a kill.
     if is_shared and run.is_nested and run.fault.persistence:
         observed = "its rollback would also end the fault of another block"
         raise RefusedError([Refusal(str(run.victim), observed, "end that block first, or choose another target")])
@@ -137,6 +141,8 @@ def read_evidence(run: ExperimentRun) -> None:
         run.injection.victim_nodes = VictimNodes(
             run.context.nodes(), victim.nodes, must_return=bool(fault.requirements.capabilities)
         )
+    # Some applications need only return to their present number of Ready pods: those that the fault does not target
+    # (`bystanders`), and any that an enclosing fault may have hit.
     compared = run.context.applications if run.is_nested else run.context.bystanders
     run.context.ready_before = {app: run.context.ready_count(app) for app in compared}
     run.injection.already_terminating = frozenset(pod.metadata.uid for pod in run.context.terminating_pods())
@@ -160,6 +166,8 @@ def _applications_hit(context: ExperimentContext, victim: Victim) -> list[str] |
 def inject(run: ExperimentRun) -> None:
     """Inject the prepared fault. Raises `GuardError` if the watchdog is gone, and whatever the fault raises."""
     guard = run.active_session.guard
+    # The recorded rollback writes back values that were read during the preparation. If it would differ now, somebody
+    # has changed those values since.
     if run.fault.restores_values and run.fault.rollback(run.context, run.victim) != run.injection.rollback:
         observed = "has changed since the fault was prepared, and the rollback would undo that"
         raise RefusedError([Refusal(str(run.victim), observed, "run the fault again")])
@@ -175,7 +183,11 @@ def inject(run: ExperimentRun) -> None:
 
 
 def _start_retries(run: ExperimentRun) -> None:
-    """Start repeating the fault's attempt in the background, if the cluster blocks this target, as with a drain."""
+    """Keep retrying the injection in the background, if it is one that the cluster is expected to block.
+
+    An example is a drain whose evictions a PodDisruptionBudget refuses. Each attempt checks before a change that the
+    watchdog runs and that the rollback has not begun.
+    """
     retries = run.injection.retries
 
     def check() -> None:
@@ -206,6 +218,7 @@ def verify(run: ExperimentRun) -> None:
                 break
         except Exception as error:  # any request can fail in a disrupted cluster, so retry
             last_error = error
+        # Give up if a change by somebody else has made a verdict impossible.
         if run.is_invalidated:
             run.problems.append(f"{run.victim} was changed before the fault took effect")
             break

@@ -60,7 +60,8 @@ def record(run: ExperimentRun, change: OutsideChange) -> None:
     """Record a change by somebody else in `run.interference`, unless the change may be the fault itself.
 
     `chaos.observe` and a user's Chaos Toolkit file can change the cluster with any tool, so their changes look like
-    somebody else's.
+    somebody else's. For them, a change is recorded only if an autoscaler made it, or if the victim says exactly which
+    fields or pods the fault touches.
     """
     if catalogue.is_built_in(run.fault) or run.victim.fields or run.victim.uids or change.is_autoscaling:
         run.interference.append(Interference(str(change), _influence(run, change), change.subject))
@@ -79,6 +80,7 @@ def record_deleted_pods(run: ExperimentRun, runs: Sequence[ExperimentRun]) -> No
             _record_deletions_in_rollout(run, context)
     victims = [other.victim for other in runs]
     changes = run.observed.changes_to(f"pods/{run.context.app_name}")
+    # A victim with an `owner` is an extra pod that the fault creates, after which the controller may delete any pod.
     all_hit_known_pods = all(
         victim.edges or (victim.kind in ("Pod", "Pods") and not victim.owner) for victim in victims
     )
@@ -95,7 +97,8 @@ def record_deleted_pods(run: ExperimentRun, runs: Sequence[ExperimentRun]) -> No
         is_standard_workload = run.context.applications[0].kind in application.TEMPLATE_KINDS
         if not is_standard_workload or run.context.workload().controller:
             return  # an operator may have deleted the pods
-        # A pod that its kubelet has evicted still exists, and may be the application's own failure.
+        # A pod that its kubelet has evicted still exists as a failed pod. The application may have caused that
+        # eviction, so only the pods that are really gone count as deleted by somebody else.
         existing = {pod.metadata.uid for pod in read_pods(run.context.rest, run.context.app_namespace)}
         for name in sorted(pod.name for pod in gone if pod.uid not in existing):
             text = f"somebody deleted Pod {run.context.app_namespace}/{name}"
@@ -106,9 +109,12 @@ def _record_deletions_in_rollout(run: ExperimentRun, context: ExperimentContext)
     """Record interference if pods disappeared during a rollout, and neither the rollout nor a kubelet removed them."""
     states = run.observed.states(f"revisions/{context.app_name}")
     lost = revisions.lost_pods([state for at, state in states if at < run.times.rollback_started])
+    # `lost` is empty if the rollout explains every removal. That rule does not hold for a rollout that the fault
+    # reverses halfway, or for an operator's own rollout.
     if lost and run.victim.target != ROLLBACK_TARGET and not context.applications[0].is_custom:
         with suppress(ClusterError):
             pods = read_pods(context.rest, context.app_namespace)
+            # A pod that its kubelet has evicted remains as a finished pod.
             evicted = (pod for pod in pods if pod.finished and not pod.metadata.deletion_timestamp)
             if lost.isdisjoint(pod.metadata.uid for pod in evicted):
                 run.interference.append(Interference(f"somebody deleted pods of {context.app}", Influence.DISTURBS))
@@ -123,13 +129,15 @@ def yield_quota(run: ExperimentRun) -> None:
     context = run.context
     if run.recovered or run.is_nested or run.times.injected == NEVER or not run.injection.hit:
         return
-    pods = resource_path("pods", context.app_namespace)
-    probes = {"labelSelector": RUN_ID_LABEL}
+    pods_path = resource_path("pods", context.app_namespace)
+    probe_selector = {"labelSelector": RUN_ID_LABEL}
     with suppress(ClusterError):
-        if context.rest.items(pods, Pod, probes) and (starved := list(filter(_lacks_quota, targeted(context)))):
+        if context.rest.items(pods_path, Pod, probe_selector) and (
+            starved := list(filter(_lacks_quota, targeted(context)))
+        ):
             text = f"a ResourceQuota that the probe pods share with {starved[0].app} became full"
             run.interference.append(Interference(text, Influence.INVALIDATES))
-            context.rest.delete(pods, probes, {"gracePeriodSeconds": 0})
+            context.rest.delete(pods_path, probe_selector, {"gracePeriodSeconds": 0})
 
 
 def _lacks_quota(context: ExperimentContext) -> bool:
@@ -156,9 +164,10 @@ def _influence(run: ExperimentRun, change: OutsideChange) -> Influence:
     """
     if change.scaling in run.fault.allowed_scaling:
         return Influence.DELAYS
+    # The change happened at some time between `change.after` and `change.before`.
     if change.after >= run.times.rollback_started:
         return Influence.DISTURBS
-    may_follow_injection = change.before > run.times.injected  # it happened between `after` and `before`
+    may_follow_injection = change.before > run.times.injected
     edited_by_fault = run.victim.fields if change.path in run.victim.paths and may_follow_injection else ()
     if any(change.field[: len(field)] == field for field in edited_by_fault):
         return Influence.INVALIDATES

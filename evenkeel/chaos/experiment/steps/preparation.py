@@ -216,6 +216,7 @@ def check(run: ExperimentRun) -> None:
     for capability in sorted(needed - cluster.capabilities):
         run.not_applicable = f"{fault.id} needs {capability}: {cluster.unsupported_reason(capability)}"
         raise NotStartedError(run.not_applicable)
+    # A fault with a `total_loss`, such as that of etcd's quorum, needs a disposable cluster or the policy's consent.
     may_lose_everything = cluster.disposable or fault.id in run.profile.disruption.beyond
     try:
         refusals = not_permitted(run.settings, run.profile, cluster)
@@ -300,7 +301,8 @@ def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
     give access to nodes, and the fault itself.
     """
     of_fault = fault_permissions(fault.requirements.permissions, context.applications)
-    # The built-in role `edit` may only read ControllerRevisions, and these targets need not delete any.
+    # These variants of a rollout leave a working revision behind, which the rollback need not delete. They must not ask
+    # for that permission, because the built-in role `edit` may only read ControllerRevisions.
     if context.target in fault.targets_with_harmless_revision:
         of_fault = [right for right in of_fault if right.resource != "controllerrevisions" or right.verb == "list"]
     return [
@@ -309,7 +311,7 @@ def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
             context.applications, has_clients=bool(context.internal_routes), confined_to=context.cluster.confined_to
         ),
         *(NODE_POD_PERMISSIONS if context.cluster.uses_node_pods and fault.requirements.capabilities else ()),
-        # Without an application, the placeholder for its namespace is still in these permissions.
+        # Without an application, `of_fault` still has a placeholder for its namespace, which is filled in here.
         *(permission.within(context.cluster.confined_to) for permission in of_fault),
     ]
 
@@ -330,7 +332,11 @@ def common_permissions(
 
 
 def not_permitted(settings: Settings, profile: Profile, cluster: Cluster) -> list[preflight.Refusal]:
-    """Return the refusals that apply if the user has not permitted disruption of exactly this cluster."""
+    """Return the refusals that apply if the user has not permitted disruption of exactly this cluster.
+
+    A cluster that is not disposable must be named with `--context` or in the policy. A context is also refused if
+    several kubeconfig files give it different servers.
+    """
     if cluster.context and len(kubeconfig.servers(cluster.kubeconfig, cluster.context)) > 1:
         observed = f"is ambiguous, because the files {cluster.kubeconfig} give it different servers"
         return [preflight.Refusal(f"context {cluster.context}", observed, "name one file with --kubeconfig")]
@@ -339,7 +345,7 @@ def not_permitted(settings: Settings, profile: Profile, cluster: Cluster) -> lis
 
 
 def _missing_application(rest: Rest, app: Application) -> list[preflight.Refusal]:
-    """Return a refusal if `app` does not exist."""
+    """Return a refusal if `app` does not exist. Its advice points out a StatefulSet or DaemonSet of that name."""
     if exists(rest, app):
         return []
     advice = f"name the application to probe with --app: {NAME_FORMATS}"
@@ -389,6 +395,7 @@ def start_observer(run: ExperimentRun) -> None:
 
     Raises `RestError` if the cluster can't be read.
     """
+    # The control plane's Leases and pods are polled less often (`light`) unless the experiment judges them.
     follows_leaders = run.tests_control_plane or by_type(run.fault.checks, SingleLeader)
     selector = run.context.workload().spec.selector if run.context.applications else None
     run.observer.start(selector, pollers(run.fault.observers, run.context), light=not follows_leaders)

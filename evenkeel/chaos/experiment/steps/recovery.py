@@ -1,4 +1,7 @@
-"""The steps after the injection: observe the fault, roll it back, and wait until the cluster is healthy."""
+"""The steps after the injection: observe the fault, roll it back, and wait until the cluster is healthy.
+
+A time is `NEVER`, which is infinity, until its event happens.
+"""
 
 from __future__ import annotations
 
@@ -97,6 +100,7 @@ def observe(run: ExperimentRun, clients: Clients, meanwhile: Callable[[], None] 
     cluster_recovered_after_s = NEVER
     elapsed = -NEVER  # so that there is at least one poll
     while elapsed < max_s and not run.is_invalidated:
+        # `skipped_s` is the waiting time that was saved by evicting a failed node's pods early.
         elapsed = run.clock.now() - run.times.injection_finished + run.times.skipped_s
         run.active_session.guard.check()
         run.monitor.check()
@@ -107,7 +111,8 @@ def observe(run: ExperimentRun, clients: Clients, meanwhile: Callable[[], None] 
         cluster_recovered_after_s = min(cluster_recovered_after_s, elapsed) if is_cluster_recovered else NEVER
         if is_cluster_recovered and clients.have_recovered():
             probes_recovered_at = min(probes_recovered_at, run.clock.now())
-            # The rollback must not end an outage that only the user's own requests have.
+            # The user's own traffic may still fail although the probes succeed. Keep the fault in place until that is
+            # decided, because the rollback would cut such an outage short.
             if clients.are_conclusive(probes_recovered_at):
                 run.recovered = True
                 break
@@ -123,6 +128,9 @@ def _recovery_deadline_s(experiment: Experiment, cluster_recovered_s: float) -> 
     """Return the time at which the observation gives up on probes that still fail.
 
     The result and `cluster_recovered_s` are in seconds since the end of the injection.
+
+    The probes get `respond_within_s` after the cluster's recovery, or unlimited time if that is not set. The
+    observation does not give up before `watch_outage_s`.
     """
     return max(experiment.watch_outage_s, cluster_recovered_s + (experiment.respond_within_s or NEVER))
 
@@ -135,6 +143,7 @@ def finish(run: ExperimentRun, others: Sequence[ExperimentRun]) -> None:
     is_in_place = run.times.proven < NEVER and run.times.rollback_started == NEVER
     if run.fault.finish is None or not is_in_place or run.monitor.trigger is not None:
         return
+    # Tell the fault when another kind of fault followed, so that it does not take that one's effects for its own.
     injections = [other.times.injected for other in others if other.fault.id != run.fault.id]
     next_fault = min((at for at in injections if at > run.times.injected), default=NEVER)
     end = BlockEnd(timeout_s=run.experiment.observe_s[1], check=run.monitor.check, next_fault=next_fault)
@@ -166,11 +175,13 @@ def roll_back(run: ExperimentRun) -> None:
     if run.injection.retries.problem:
         run.problems.append(run.injection.retries.problem)
     run.times.rollback_started = min(run.times.rollback_started, run.clock.now())
+    # A fault that disrupts for as long as it is in place, such as a freeze, is `lifted` by its rollback.
     if run.times.injected < NEVER and not run.fault.is_transient:
         run.times.lifted = run.times.rollback_started
     if run.injection.journal_entry is not None:
         progress.report("rolling back")
         journal = run.active_session.journal
+        # If the watchdog or `evenkeel cluster heal` has rolled the fault back already, the experiment can't pass.
         actor = journal.undone_by(run.injection.journal_entry)
         if actor not in (None, RUNNER_ROLE):
             run.problems.append(f"the {actor} undid the fault on {run.victim} before the experiment was over")
@@ -285,6 +296,7 @@ def _await_shutdowns(run: ExperimentRun) -> None:
         names = [pod.name for pod in pods if pod.metadata.uid not in run.injection.already_terminating]
         if not names:
             return
+        # Report the wait only once.
         if not problem:
             progress.report(f"waiting for terminating pods, for up to {timeout_s:.0f} s")
         problem = f"{join_truncated(names)} still terminating; wait for that within the block, or shorten the shutdown"

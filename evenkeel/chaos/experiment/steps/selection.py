@@ -22,7 +22,11 @@ def check_aim(experiment: Experiment, fault: Fault, on: Aim | None) -> None:
 
 
 def needs_application(fault: Fault, target: str, on: Aim | None) -> bool:
-    """Return whether the fault needs an application even if nothing probes it."""
+    """Return whether the fault needs an application even if nothing probes it.
+
+    It does if it acts in the application's namespace, is a user's own file, or is aimed (`on`) at pods or workloads. If
+    it is not aimed, it does unless its `target` tests only the control plane.
+    """
     namespaces = {permission.namespace for permission in fault.requirements.permissions}
     if APP_NAMESPACE in namespaces or not catalogue.is_built_in(fault):
         return True
@@ -63,6 +67,7 @@ def is_hit(context: ExperimentContext, victim: Victim) -> bool:
     """Return whether the victim is the context's application, one of its Ready pods, or a node that runs one."""
     app = context.applications[0]
     if victim.kind in TEMPLATE_KINDS:
+        # A victim of several workloads has only the first one's kind, so the kinds of the others come from `on`.
         kinds = {named.kind for named in context.on.applications} if isinstance(context.on, NamedWorkloads) else ()
         return app.kind in (victim.kind, *kinds) and app.namespace == victim.namespace and app.name in victim.names
     return any(

@@ -30,8 +30,10 @@ ESCAPE_POLL_S = 1.0
 class Sustainer:
     """Renews the rollback timers of one fault on its nodes, and checks that the fault is still in place.
 
-    No renewal starts after the rollback has begun. The rollback does not wait for a renewal in flight, because that
-    renewal will find no timer to renew.
+    Such a timer makes a node undo the fault by itself unless it is renewed. No renewal starts after the rollback has
+    begun. The rollback does not wait for a renewal in flight, because that renewal will find no timer to renew.
+
+    A fault's `persistence` says how to check it. It is None for a single event, such as a kill, which needs no check.
     """
 
     def __init__(self, run: ExperimentRun) -> None:
@@ -134,7 +136,8 @@ class Sustainer:
     def _check(self, *, final: bool) -> None:
         """Record a problem if the fault has been absent for `ABSENCE_S` seconds before its rollback.
 
-        An error while reading the cluster is ignored, except in the `final` check.
+        An error while reading the cluster is ignored, except in the `final` check just before the rollback. That check
+        retries, and records a problem if the cluster stays unreadable.
         """
         run = self._run
         persistence = run.fault.persistence

@@ -79,6 +79,7 @@ class Edit(msgspec.Struct, frozen=True):
     def is_in_place(self, current: Manifest, field: Field) -> bool:
         """Return whether a field that was edited still has its new value in `current`."""
         old, new, now = (value_at(manifest, field) for manifest in (self.backward, self.forward, current))
+        # Controllers add their own items to lists such as taints, so only the edited items are compared.
         if field in SHARED_LISTS:
             added, removed = _minus(new, old), _minus(old, new)
             # Every added item must still be in the list, and no removed item may be back.
@@ -175,11 +176,13 @@ def undo(
                 _restore(rest, path, current, edit)
                 edit = _noted(file, replace(edit, is_undone=True))
             is_stateful_set = (current["apiVersion"], current["kind"]) == ("apps/v1", "StatefulSet")
+            # A StatefulSet does not replace unready pods of the patched template by itself, so delete them.
             if is_stateful_set and value_at(edit.forward, TEMPLATE):
                 _force_rollback(rest, path)
             if revisions is not None and value_at(edit.forward, TEMPLATE):
                 revision_history.remove(rest, path, revisions, edit.has_new_template, accept_outage=accept_outage)
-        # Pods keep the values of a ConfigMap, a Secret or a similar object that they read when they started.
+        # Pods keep the values of a ConfigMap, a Secret or a similar object that they read when they started. A pod is
+        # stale if it is new since the edit, or if a container that reads the object has restarted since.
         if current is not None and stale_pods.consumers(rest, current):
             if edit.stale is None:  # a retry reuses the list of the first attempt
                 time.sleep(STATUS_DELAY_S)
@@ -194,7 +197,11 @@ def undo(
 
 
 def _replace_consumers(rest: Rest, namespace: str, edit: Edit, accept_outage: bool) -> None:
-    """Replace the edit's stale pods. Raises `IncompleteRollbackError` if some must keep the patched value."""
+    """Replace the pods that started while the edit was in place (`edit.stale`), and so have the patched value.
+
+    A pod is left alone if the strategy OnDelete keeps it on an old revision, because its replacement would get another
+    revision. Raises `IncompleteRollbackError` if some pods must keep the patched value.
+    """
     stale = [pod for pod in read_pods(rest, namespace) if pod.metadata.uid in (edit.stale or ())]
     replaceable = [pod.metadata.uid for pod in stale if not staged_updates.refusals(rest, [pod])]
     stale_pods.replace(rest, namespace, replaceable, edit.unready, accept_outage=accept_outage)
@@ -221,6 +228,9 @@ def _noted(file: Path, edit: Edit) -> Edit:
 
 def _force_rollback(rest: Rest, path: str) -> None:
     """Delete the unready pods of a reverted template, for which a StatefulSet would wait forever.
+
+    This first waits until the controller has seen the restored template. Pods below the StatefulSet's partition
+    (`kept_pods`) are left alone.
 
     Source: Kubernetes documentation, "StatefulSets", section "Forced rollback".
     """

@@ -1,4 +1,8 @@
-"""Determines which pods a patch, or its rollback, can take out of service."""
+"""Determines which pods a patch, or its rollback, can take out of service.
+
+The result is a `Footprint`: the UIDs of the pods that may be hit, and `max_pods`, the most that are out of service at
+the same time. An infinite `max_pods` means all of them.
+"""
 
 from __future__ import annotations
 
@@ -56,10 +60,10 @@ def _of_workload(context: ExperimentContext, old: Workload, new: Workload, chang
     pods = [pod for pod in context.pods(old.namespace, old.spec.selector) if not pod.metadata.deletion_timestamp]
     if "spec.template" in changed and _leaves_a_service(context, old.namespace, old.spec.template, new.spec.template):
         return _of_pods(pods, old.namespace)
-    kept = min(desired_replicas(old), desired_replicas(new))
+    still_serving = min(desired_replicas(old), desired_replicas(new))
     if changed & _ROLLOUT:  # the rollback is a rollout too, with the old strategy
-        kept -= max(rollout_bounds(workload).unavailable for workload in (old, new))
-    hit = _of_pods(pods, old.namespace, desired_replicas(old) - kept if kept > 0 else math.inf)
+        still_serving -= max(rollout_bounds(workload).unavailable for workload in (old, new))
+    hit = _of_pods(pods, old.namespace, desired_replicas(old) - still_serving if still_serving > 0 else math.inf)
     return msgspec.structs.replace(hit, scaled_down_by=max(desired_replicas(old) - desired_replicas(new), 0))
 
 
@@ -105,9 +109,12 @@ def _of_service(context: ExperimentContext, old: Service, new: Service, changed:
     if not (old.spec.selector and new.spec.selector):
         raise ClusterError("can't tell which endpoints a Service has without a selector")
     pods = [pod for pod in context.rest.items(resource_path("pods", old.namespace), Pod) if pod.ready]
+    # A pod that another fault has hit may still look Ready, but can't take over a port.
     serving = [pod for pod in pods if not context.is_lost_to_others(pod)]
-    kept = {port for pod in serving for port in _served_ports(new, pod.labels, pod.spec)}
-    return _of_pods((pod for pod in pods if _served_ports(old, pod.labels, pod.spec) - kept), old.namespace)
+    ports_still_served = {port for pod in serving for port in _served_ports(new, pod.labels, pod.spec)}
+    return _of_pods(
+        (pod for pod in pods if _served_ports(old, pod.labels, pod.spec) - ports_still_served), old.namespace
+    )
 
 
 def _of_node(context: ExperimentContext, old: Node, new: Node, changed: set[str]) -> Footprint:

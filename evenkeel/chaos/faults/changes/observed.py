@@ -49,6 +49,7 @@ class ObservedChange(Fault):
         return Victim(app.kind, app.name, app.namespace)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        """Change nothing. Only save the workloads' manifests, and start following their pods."""
         apps = context.applications
         self._before = {app: context.rest.get(api_path(app), Manifest) for app in apps}
         selectors = {_key(app): context.about(app).workload().spec.selector for app in apps}
@@ -129,6 +130,7 @@ class ObservedChange(Fault):
         return has_begun and not self._unfinished(observation.context, self._began)
 
     def _steps(self, observation: Observation) -> list[RecoveryStep]:
+        """Return a step for each change that was seen since the block began, and a last one if the pods settled."""
         if self._follower is None:
             return []
         with self._follower.lock:

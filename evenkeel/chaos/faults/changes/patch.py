@@ -122,6 +122,7 @@ class Patch(Fault):
         self._before: Manifest = {}
         self._after: Manifest = {}
         self._old_revisions: set[str] = set()
+        # The placeholder `APP_NAMESPACE` marks a permission that stays within the run's own namespace.
         scope = APP_NAMESPACE if confined_to and named.namespace == confined_to else named.namespace
         resource = named.resource
         needed = [Permission(verb, resource.name, resource.group, scope, named.name) for verb in ("get", "patch")]
@@ -138,7 +139,8 @@ class Patch(Fault):
         self.disruption = Disruption(
             safeguards=(self._require_kept_volumes,),
             footprints=lambda context, _: footprints(context, self._before, self._after),
-            # Naming a workload permits its disruption, as for any application.
+            # The policy must permit disruption in the object's namespace, unless the object is a workload. Naming a
+            # workload is permission enough, as with --app.
             namespaces=lambda _: [namespace] if namespace and not named.workload else [],
             may_delete_pods=named.kind not in (*stale_pods.KINDS, "Service", "NetworkPolicy.networking.k8s.io"),
             only_pods=namespace not in ("", "kube-system"),
@@ -166,6 +168,7 @@ class Patch(Fault):
         )
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
+        """Return the rollback, and create the file that it reads. The edit in it stays empty until `inject`."""
         if not context.cluster.dry_run:
             Edit().save(self._file)
         arguments: dict[str, Any] = {"path": self._named.path, "uid": self._uid, "edit_file": str(self._file)}
@@ -199,8 +202,9 @@ class Patch(Fault):
         return [Refusal(str(victim), "the volumes of the removed pods would be deleted", "set whenScaled to Retain")]
 
     def _await_rollout(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:
-        """Raise `ClusterError` unless the rollout of a new template ends as the test expects."""
+        """Wait until the rollout finishes or, with `stuck=True`, stalls. Raises `ClusterError` if it does not."""
         workload = self._named.workload
+        # No rollout starts if the template is unchanged or had no pods (no `_old_revisions`), or if no pods remain.
         if not (workload and self._old_revisions) or value_at(self._after, ("spec", "replicas")) == 0:
             if self._stuck:
                 raise UnprovenError(f"the patch of {victim} starts no rollout that could get stuck; check its values")
@@ -239,6 +243,7 @@ class Patch(Fault):
         current = context.rest.find(self._named.path, Manifest)
         if current is None:
             return True  # an autoscaler may remove a cordoned node
+        # Undo the later patches of the same object in memory, newest first, and then look for this one's values.
         patches = [patch for patch in _applied.values() if patch._uid == self._uid]
         later_patches = patches[patches.index(self) + 1 :]
         for inner in reversed(later_patches):
@@ -281,7 +286,11 @@ class Patch(Fault):
             raise UnprovenError(f"the patch changes nothing in {name}, so it would prove nothing; check its values")
 
     def _apply(self, rest: Rest) -> None:
-        """Save the edit for the rollback, and then patch the object."""
+        """Save the edit for the rollback, and then patch the object.
+
+        The saved edit also lists the pods that use the object, and how many pods were unready. The rollback needs both
+        in order to replace the pods that start with the patched values.
+        """
         consumers = stale_pods.consumers(rest, self._before)
         unready = stale_pods.unready_counts(rest, self._before) if consumers else {}
         self._dry_run(rest)
@@ -290,11 +299,13 @@ class Patch(Fault):
         try:
             self._after = edit.send(rest, self._named.path, self._before, self._patch)
         except RestError as error:
-            if 400 <= error.status < 500:  # after any other error, the patch may have been applied
+            # A rejected patch leaves nothing to undo. After any other error, the patch may have been applied.
+            if 400 <= error.status < 500:
                 self._after = self._before
             raise
         finally:
-            # The result can differ from the dry run, and the watchdog empties the file if this process is paused.
+            # Save the edit again. The real result can differ from the dry run, and if this process was paused, the
+            # watchdog may have run the rollback and emptied the file.
             replace(Edit.between(self._before, self._after), consumers=consumers, unready=unready).save(self._file)
 
     def _awaited(self, context: ExperimentContext) -> str:
@@ -307,7 +318,8 @@ class Patch(Fault):
             return "not patched"
         if (app := self._named.workload) is None:
             return ""
-        observed = str(value_at(current, ("status", "observedGeneration")))  # not every operator reports it
+        # Not every operator reports `observedGeneration`. A custom resource without it counts as seen.
+        observed = str(value_at(current, ("status", "observedGeneration")))
         has_seen = int(observed) >= self._after["metadata"]["generation"] if observed.isdigit() else app.is_custom
         if not has_seen:
             return "not seen by its controller"

@@ -87,8 +87,8 @@ def _await_replacement(
 
     Pods that the update strategy would never replace, such as those of `OnDelete`, are deleted here.
     """
-    kept = kept_pods(application.workload(rest, app))
-    # A DaemonSet labels its pods like their revision, and a StatefulSet with the revision's name.
+    below_partition = kept_pods(application.workload(rest, app))
+    # The pods of a DaemonSet have their revision's hash in `HASH_LABEL`, and those of a StatefulSet have its name.
     hashes = {
         value_at(revision, ("metadata", "labels", HASH_LABEL)) or revision["metadata"]["name"] for revision in patched
     }
@@ -98,7 +98,9 @@ def _await_replacement(
         return is_own and pod.labels.get(HASH_LABEL) in hashes
 
     if value_at(workload, ("spec", "updateStrategy", "type")) == "RollingUpdate":
-        controller_revisions.await_replacement(rest, app, lambda pod: has_patch(pod) and pod.name not in kept)
+        controller_revisions.await_replacement(
+            rest, app, lambda pod: has_patch(pod) and pod.name not in below_partition
+        )
     uids = [pod.metadata.uid for pod in read_pods(rest, app.namespace) if has_patch(pod)]
     stale_pods.replace(rest, app.namespace, uids, {}, accept_outage=accept_outage)
     # Below its partition, a StatefulSet recreates a pod from the last revision that all of its pods had.

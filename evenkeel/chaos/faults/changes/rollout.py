@@ -41,7 +41,8 @@ def has_finished(context: ExperimentContext) -> bool:
     # An operator's resource may be read as a StatefulSet, but does not count updated replicas.
     if context.applications[0].kind != STATEFUL_SET or not isinstance(workload, StatefulSet):
         return True
-    # All of a StatefulSet's replicas are available between the updates of two pods.
+    # Between the updates of two pods, all replicas of a StatefulSet are available and it looks finished. So also count
+    # the updated pods, except those below its partition (`kept_pods`), which are never updated.
     due = desired_replicas(workload) - len(kept_pods(workload))
     return workload.spec.update_strategy.type != "RollingUpdate" or workload.status.updated_replicas >= due
 

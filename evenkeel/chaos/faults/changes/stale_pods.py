@@ -145,6 +145,7 @@ def _replace_in(
 
     Return an empty string on success, and otherwise a message that says what the user still has to do.
     """
+    # The loop gives up when the number of stale pods has not fallen for a while.
     progress = rollback_progress.RollbackProgress()
     complete_since = math.inf  # infinite while the workload is not complete
     stale: list[Pod] = []
@@ -173,7 +174,8 @@ def _replace_in(
             continue
         if obstacle := _why_not_deletable(app, victim, pods, accept_outage):
             break
-        # As for a pod kill, consent to an outage overrides the budget of a single pod.
+        # Wait a limited time for a PodDisruptionBudget that forbids the deletion. The budget is ignored for the only
+        # Ready pod, because the user has accepted that outage.
         if (
             victim.ready
             and ready > 1

@@ -107,6 +107,7 @@ class SeveralAtOnce(Fault):
     )
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return the node of etcd's leader and the busiest worker for `pair`, and otherwise all workers."""
         if target == PAIR_TARGET:
             leader = etcd.leadership(context).leader
             worker = node_failures.busiest_worker(context).name

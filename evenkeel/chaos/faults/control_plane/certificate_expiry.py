@@ -91,6 +91,7 @@ class CertificateExpiry(Fault):
         return Victim("Certificate", pod.name, pod.namespace, (node,), reason=reason, addresses=(addresses[node],))
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        """Replace the serving certificate with a short-lived copy, and keep backups of the original and its key."""
         cluster = context.cluster
         current = certificates.read(cluster, victim.node, CERTIFICATE_PATH)
         authority = certificates.read(cluster, victim.node, f"{certificates.PKI_DIRECTORY}/ca.crt")

@@ -105,6 +105,8 @@ def replace_control_plane(cluster: Cluster, node: str, lost: str, peers: Sequenc
     """
     listed = member_replacement.list_members(cluster, node)
     member = next((candidate for candidate in listed if set(candidate.peers) & set(peers)), None)
+    # Unless a member already runs at these peer URLs, remove what is left of the old member or of an earlier attempt.
+    # Then add a learner, which has no vote yet, and build a new machine for it.
     if member is None or cluster.is_off(node) or not member_replacement.is_running(cluster, node, member):
         if member is not None:
             member_replacement.remove_member(cluster, node, member.hex_id)

@@ -72,6 +72,7 @@ class EtcdFull(Fault):
         return members.select_pod(context, target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        """Restart the member with a quota just above its database size, and write large keys until it is full."""
         cluster = context.cluster
         node = victim.node
         quota = members.member_status(cluster, node).database_bytes + QUOTA_HEADROOM_BYTES

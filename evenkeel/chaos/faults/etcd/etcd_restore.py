@@ -87,6 +87,7 @@ class EtcdRestore(Fault):
         )
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        """Take a snapshot, let a few more writes happen, and then stop all members and move their data aside."""
         cluster = context.cluster
         source, _ = victim.tag.split()
         save = ("snapshot", "save", _snapshot_path(cluster, source), f"--command-timeout={SNAPSHOT_TIMEOUT_S:.0f}s")
@@ -130,6 +131,7 @@ def restore(cluster: Cluster, peers: Mapping[str, Sequence[str]], source: str, t
     if without_data == nodes and cluster.exec(source, ["etcdutl", "snapshot", "status", snapshot]).returncode == 0:
         _copy_snapshot(cluster, source, snapshot, [node for node in nodes if node != source])
         run_concurrently(lambda node: _restore_member(cluster, node, snapshot, peers, token), nodes)
+        # Restart the components that cache etcd's old state. A retry skips this once a member runs again.
         if all(members.pid(cluster, node) == ABSENT_EVIDENCE for node in nodes):
             for program in CACHING_COMPONENTS:  # the kubelets restart them
                 run_concurrently(partial(cluster.kill, process=program), nodes)

@@ -166,6 +166,7 @@ def join(cluster: Cluster, node: str, peers: Sequence[str]) -> None:
         remove_member(cluster, node, member.hex_id)
         member = None
     if member is None:
+        # Stop the kubelet, so that etcd stays down until it has an empty data directory and the flags for joining.
         static_pods.keep_down(cluster, node, API_SERVER, "etcd")
         move_data_away(cluster, node)
         member = add_learner(cluster, node, peers)

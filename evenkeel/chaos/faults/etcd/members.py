@@ -192,6 +192,7 @@ def leader_poller(context: ExperimentContext) -> Poller:
             except EtcdUnavailableError:
                 nodes.rotate(-1)
                 continue
+            # This member is the leader, so ask another one next time.
             if status.leader == status.header.member_id:
                 nodes.rotate(-1)
             return {LEADER_OBSERVATION_KEY: LeaderTerm(status.leader, status.term)}

@@ -57,6 +57,7 @@ def validate(document: Document) -> None:
         if part.get("type") == "python" and module and module != TOOLKIT and not _is_chaosk8s(module):
             if "func" in part and importlib.util.find_spec(module.partition(".")[0]) is None:
                 raise ValueError(f"Python module {module} was not found; install it, or add it to PYTHONPATH")
+            # Chaos Toolkit imports the module of a Python provider to validate it, so disguise this one as HTTP.
             part.update(type="http", url="unused")
     ensure_experiment_is_valid(inert)
 
@@ -82,7 +83,7 @@ def activities(document: Document) -> Iterator[Activity]:
 
     def found(section: Section, step: Document) -> Activity:
         activity = msgspec.structs.replace(_activity(step, variables, declared), section=section)
-        # Nothing bounds the effect of a known action that is called again and again.
+        # A continuous hypothesis repeats its calls an unknown number of times, so their effect is unknown too.
         return msgspec.structs.replace(activity, function="") if is_continuous and section == "hypothesis" else activity
 
     for name, value in configuration.items():
@@ -96,7 +97,8 @@ def activities(document: Document) -> Iterator[Activity]:
             yield found("hypothesis", {**probe["tolerance"], "name": dereference(document, probe).get("name")})
     yield from (found("method", dereference(document, step)) for step in document["method"])
     yield from (found("rollbacks", dereference(document, step)) for step in document.get("rollbacks", []))
-    for control in get_controls(document):  # Chaos Toolkit calls the hooks of its module, whatever else it names
+    # Chaos Toolkit calls the hooks in a control's module, and ignores the type and function that its provider names.
+    for control in get_controls(document):
         yield found("controls", {**control, "provider": {**control["provider"], "type": "python", "func": ""}})
 
 
@@ -180,7 +182,11 @@ def _activity(step: Document, variables: Document, declared: Set[str]) -> Activi
 
 
 def _python(name: str, module: str, function_name: str, arguments: Document, declared: Set[str]) -> Activity:
-    """Return the `Activity` for a call of a Python function. Only modules of chaostoolkit-kubernetes are imported."""
+    """Return the `Activity` for a call of a Python function. Only modules of chaostoolkit-kubernetes are imported.
+
+    A probe of that package is read-only, and an action of it is recorded with all its arguments. For any other
+    function, the namespaces are guessed from the arguments. Raises `ValueError` for Evenkeel's own module, `TOOLKIT`.
+    """
     if module == TOOLKIT:  # it would take its cluster from the environment
         raise ValueError(f"{name} uses {TOOLKIT}, which is only for a file whose method is one built-in fault")
     settings = tuple(_cluster_settings(arguments))
@@ -243,7 +249,8 @@ def _process(name: str, path: str, arguments: Any, declared: Set[str]) -> Activi
         arguments = [word for pair in arguments.items() for word in pair]
     if isinstance(arguments, list):
         arguments = shlex.join(str(word) for word in arguments if word not in (None, ""))
-    # The declared variables are replaced by Chaos Toolkit or are secret, and the run sets those of the cluster.
+    # Expand environment variables in the command line, with two exceptions. Names that the file declares are filled in
+    # by Chaos Toolkit and may be secret. Those in `CLUSTER_OPTIONS` get other values when Evenkeel runs the file.
     environment = {key: os.environ[key] for key in os.environ.keys() - {*declared, *CLUSTER_OPTIONS}}
     settings = list(commands.settings(f"{path} {arguments}", environment))
     return Activity(

@@ -99,6 +99,7 @@ class _Tracker:
         """
         self._secrets = secrets
         used = variable_names(self.pending.rollbacks)
+        # Store the evaluated value of each probe, and of each variable that a rollback uses. Others stay as declared.
         self.pending.configuration = {
             name: configuration[name] if name in used or is_probe(declared) else declared
             for name, declared in self.pending.configuration.items()
@@ -199,8 +200,12 @@ class _ExperimentTracker(_Tracker):
             self._resumed.wait()
 
     def start_rollbacks(self, experiment: dict[str, Any]) -> None:
+        """Stop reacting to interrupts, and drop the rollbacks if nothing can have changed yet.
+
+        If the method failed or was interrupted, also kill the programs that the experiment has started.
+        """
         self._rolling_back.set()
-        os.environ.pop(MARKER_VARIABLE, None)  # what a rollback starts is meant to stay
+        os.environ.pop(MARKER_VARIABLE, None)  # programs that a rollback starts must not be killed later
         if not self._due:
             experiment["rollbacks"] = []
         # After a method that succeeded, a rollback may use or stop a program that the method has left for it.
@@ -299,6 +304,7 @@ def _list_pods_with_volumes() -> None:
 
 
 def _run_experiment(job: ToolkitJob, document: Document, parent: Connection) -> list[str]:
+    """Run the whole experiment, pausing after its method until `parent` says to go on. Return the failures."""
     changes = [activity for activity in activities(document) if not activity.read_only]
     tracker = _ExperimentTracker(job, changes, parent)
     tracker.follow_parent()
@@ -308,6 +314,7 @@ def _run_experiment(job: ToolkitJob, document: Document, parent: Connection) -> 
 
 
 def _run_rollbacks(job: ToolkitJob) -> list[str]:
+    """Run only the pending rollbacks of an earlier run, as an experiment without a method. Return the failures."""
     pending = job.pending
     secrets = bounded_yaml.load_file(Path(pending.secrets_file))["secrets"] if pending.secrets_file else {}
     document = {"title": "rollbacks", "configuration": pending.configuration, "secrets": secrets}
@@ -320,7 +327,9 @@ def main(descriptor: int) -> None:
     os.set_inheritable(descriptor, False)
     parent = Connection(descriptor)
     job: ToolkitJob = parent.recv()
-    os.environ.pop(MARKER_VARIABLE, None)  # this process stays marked, by the environment that it was started with
+    # Programs started from here must not inherit the marker yet. `kill_marked` still finds this process, because it
+    # reads the environment that a process was started with.
+    os.environ.pop(MARKER_VARIABLE, None)
     os.environ["PATH"] = job.pending.program_path
     sys.path[:0] = job.pending.module_path
     with ExitStack() as scope:

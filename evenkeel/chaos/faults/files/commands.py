@@ -58,10 +58,10 @@ def _commands(script: str) -> Iterator[list[str]]:
 
     A command substitution is yielded as a command of its own, and leaves the word `$` in the enclosing command.
     """
-    nested: list[list[str]] = [[]]
+    nested: list[list[str]] = [[]]  # a stack of unfinished commands, the innermost last
     in_backticks = False
     for token in _tokens(script):
-        if not token or token.strip(_OPERATORS):
+        if not token or token.strip(_OPERATORS):  # an ordinary word, as opposed to a run of operators
             nested[-1].append(token)
             continue
         for operator in token:
@@ -74,6 +74,7 @@ def _commands(script: str) -> Iterator[list[str]]:
                 nested.append([])
             else:
                 yield nested.pop()
+                # After ")" or a closing backtick, the enclosing command continues. Otherwise a new one begins.
                 if operator not in ")`" or not nested:
                     nested.append([])
     yield from nested

@@ -178,7 +178,10 @@ class Custom(Fault):
         return footprints(context.rest, self._changes)
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
-        """Return the rollback for the file, with the current replica counts and schedulable nodes to restore."""
+        """Return the rollback that ends the file's run, runs its rollbacks, and then undoes its scaling and cordons.
+
+        For that, it records the current replica counts, and which of the affected nodes are schedulable now.
+        """
         scaled: list[ScaledWorkload] = []
         nodes: set[str] = set()
         for activity in self._changes:
@@ -202,7 +205,7 @@ class Custom(Fault):
         return rollback(roll_back_file, text, context.cluster, {"pending": str(self._pending_path), **before})
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Return the state of what the method can hit."""
+        """Return the state of what the method can hit. The reading before the injection is kept for later readings."""
         state = evidence.read(context, self._method, self._before)
         if not self._has_started:
             self._before = state
@@ -246,6 +249,7 @@ def restore(cluster: Cluster, scaled: Sequence[Mapping[str, Any]], nodes: Sequen
 def _scale_back(rest: Rest, workload: ScaledWorkload) -> None:
     """Restore a workload's replica count, unless the workload is gone or somebody else has scaled it since."""
     current = rest.find(workload.path, dict)
+    # If the count is no longer the one that the file has set, it was restored already or changed by somebody else.
     if current is None or workload.scaled_to not in (None, current["spec"]["replicas"]):
         return
     if not field_managers.is_set_by_others(current, ("spec", "replicas"), [field_managers.PYTHON_CLIENT]):

@@ -1,4 +1,7 @@
-"""Reads the evidence for a user's Chaos Toolkit file: the state of what its method can hit, and of nothing else."""
+"""Reads the evidence for a user's Chaos Toolkit file: the state of what its method can hit, and of nothing else.
+
+An activity is bounded if Evenkeel knows its action and all its arguments before the run, and so knows what it can hit.
+"""
 
 from __future__ import annotations
 
@@ -55,7 +58,8 @@ def _bounded(context: ExperimentContext, activity: Activity) -> dict[str, str]:
     if activity.function == "cordon_node":
         return _cordoned(selected_nodes(context.rest, arguments))
     reach = footprint(context.rest, activity)
-    if activity.function == "drain_nodes":  # its cordon proves nothing, because it skips pods with local storage
+    # The action cordons a node but skips pods with local storage, so only a pod that has left proves a drain.
+    if activity.function == "drain_nodes":
         return _uids(pod for pod in _pods(context, context.app_namespace) if pod.spec.node_name in reach.nodes)
     pods = [pod for pod in _pods(context, reach.namespace) if pod.metadata.uid in reach.uids]
     if activity.function == "terminate_pods":
@@ -74,7 +78,8 @@ def _unbounded(context: ExperimentContext, activity: Activity, before: Evidence)
     for namespace in sorted({context.app_namespace, *filter(is_namespace_name, activity.namespaces)}):
         for pod in _pods(context, namespace):
             key = f"pod {namespace}/{pod.name}"
-            # Pods of Jobs end by themselves, and so do containers that were already crashing.
+            # Follow only pods that are Ready before the fault and belong to no Job. Others may end or restart by
+            # themselves, which would look like an effect of the fault.
             if key in before or (pod.ready and not (pod.controller and pod.controller.kind == "Job")):
                 evidence[key] = f"uid {pod.metadata.uid}, {pod.restarts} restarts"
     return evidence

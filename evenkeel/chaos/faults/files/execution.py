@@ -127,14 +127,14 @@ def finish(pending_path: Path, checkpoint: Checkpoint = lambda: None) -> Check:
 def finish_rollbacks(cluster: ClusterAccess, pending_path: Path) -> None:
     """End a run and its programs, and run its pending rollbacks. Raises `RollbackError` unless all succeed."""
     _abort(pending_path)
-    ended = kill_marked(MARKER_VARIABLE, str(pending_path))
-    if pending_path.exists():
+    programs_ended = kill_marked(MARKER_VARIABLE, str(pending_path))
+    if pending_path.exists():  # the child process deletes this file once every rollback has succeeded
         refuse_foreign(pending_path, pending_path.lstat())
         pending = msgspec.json.decode(pending_path.read_bytes(), type=Pending)
         report = _Child(ToolkitJob(cluster.kubeconfig, cluster.context, pending, pending_path)).close()
         if pending_path.exists():
             raise RollbackError("; ".join(report.failures))
-    if not ended:
+    if not programs_ended:
         raise RollbackError(f"programs of the file still run; end those with {MARKER_VARIABLE}={pending_path}")
 
 

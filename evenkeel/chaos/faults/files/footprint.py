@@ -46,30 +46,30 @@ def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
         ClusterError: The effect of an activity is not known, the activities cordon or drain every worker, or the
             cluster could not be read.
     """
-    parts = []
+    removing_pods = []
     surging = []  # the rollouts with a footprint of their own
     cordoned: set[str] = set()
     for activity in activities:
         if (part := footprint(rest, activity)).max_pods > 0:
-            parts.append(part)
+            removing_pods.append(part)
         elif activity.function == "rollout_deployment":
             surging.append(part)
         if activity.function == "cordon_node":
             cordoned.update(node.name for node in selected_nodes(rest, activity.arguments))
-    namespaces = {part.namespace for part in parts}
+    namespaces = {part.namespace for part in removing_pods}
     combined = Footprint(
-        nodes={node for part in parts for node in part.nodes},
-        uids={uid for part in parts for uid in part.uids},
+        nodes={node for part in removing_pods for node in part.nodes},
+        uids={uid for part in removing_pods for uid in part.uids},
         namespace=namespaces.pop() if len(namespaces) == 1 else "",
-        max_pods=sum(part.max_pods for part in parts),
-        max_nodes=sum(min(part.max_nodes, len(part.nodes)) for part in parts),
+        max_pods=sum(part.max_pods for part in removing_pods),
+        max_nodes=sum(min(part.max_nodes, len(part.nodes)) for part in removing_pods),
     )
     if cordoned:
         nodes = rest.items("/api/v1/nodes", Node)
         workers = [node for node in nodes if not node.control_plane] or nodes
         if combined.covers_nodes({node.name for node in workers} - cordoned):
             raise ClusterError("the file cordons every worker node, so no pod of the cluster could be replaced")
-    return [combined, *surging] if parts else surging
+    return [combined, *surging] if removing_pods else surging
 
 
 def footprint(rest: Rest, activity: Activity) -> Footprint:
@@ -89,7 +89,9 @@ def require_safe_deletion(rest: Rest, activity: Activity) -> None:
     if activity.function == "terminate_pods" and is_bounded(activity):
         selected = footprint(rest, activity)
         pods = list(filter(selected.includes, read_pods(rest, selected.namespace)))
-        if not activity.force_deletes_in:  # a grace period of -1 means the pod's own grace period
+        # Even without a grace period of zero in the call, the deletion is forced if the call uses the pod's own grace
+        # period (-1), and that is zero.
+        if not activity.force_deletes_in:
             pods = [pod for pod in pods if pod.spec.grace_seconds == 0 and activity.arguments["grace_period"] == -1]
     else:
         # A wildcard or a variable may stand for any namespace. The empty name reads the pods of all of them.

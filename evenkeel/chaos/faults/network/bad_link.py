@@ -37,6 +37,7 @@ def check_errors_and_latency(record: InjectionRecord) -> list[Check]:
 
 
 def _check_target(target: str, record: InjectionRecord) -> list[Check]:
+    """Check one probe target's percentage of failed requests and its 99th latency percentile during the fault."""
     samples = record.during(target)
     if not samples:
         return [checked(f"{target}-failed-percent", None, f"{target} was not probed meanwhile")]
@@ -91,6 +92,7 @@ class BadLink(Fault):
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Return whether enough packets passed through the impairment, and it affected some of them."""
+        # The counters depend on the mechanism of the impairment. If none counts affected packets, the total decides.
         affected = [after[key] for key in ("lost", "corrupted", "delayed", "held back") if key in after]
         total = sum(int(after.get(key, 0)) for key in ("met", "sent", "carried"))
         return total >= MIN_PACKETS_TO_EVALUATE and (not affected or any(affected))

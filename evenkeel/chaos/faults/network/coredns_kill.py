@@ -43,7 +43,8 @@ class CorednsKill(Fault):
             raise NoVictimError(
                 f"no Ready pod with label {SELECTOR} in kube-system; skip this fault if DNS runs elsewhere"
             )
-        if "dns" not in context.internal_routes:  # otherwise the in-cluster clients provide the baseline
+        # Unless probe pods already measure DNS, a pod of the application must do so. Check that this works now.
+        if "dns" not in context.internal_routes:
             pod_dns.require_baseline(context)
         selected = pods if target == "all" else pods[:1]
         return Victim.from_pods(*selected, reason=f"{len(selected)} of {len(pods)} Ready")

@@ -1,7 +1,8 @@
 """Finds traffic that has bypassed the packet filters of a fault on edges.
 
-The filters cover only the pods and addresses that existed when the fault began. Adding a filter to a new pod would not
-help, because the pod may already have used its dependency by then.
+An edge is the traffic from one workload (the caller) to a Service or an address (the dependency). The filters cover
+only the pods and addresses that existed when the fault began. Adding a filter to a new pod would not help, because the
+pod may already have used its dependency by then.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ class EdgeEscapes:
         }
 
     def poll(self) -> None:
-        """Note the callers' pods and the Services' endpoints. Raises `RestError`."""
+        """Remember a caller's new pod, which has no filter, and the Services' endpoints. Raises `RestError`."""
         for caller in {edge.caller for edge in self._victim.edges}:
             with suppress(NoVictimError):
                 for pod in edge_resolution.caller_pods(self._context, caller):
@@ -59,6 +60,7 @@ class EdgeEscapes:
 
         Return an empty string otherwise.
         """
+        # Take the servers that have responded to the caller, except for those that one of its filters covers.
         peers = {peer for pod in edge.pods if pod.uid in states for peer in states[pod.uid].responders}
         peers = peers.difference(*(other.destinations for other in self._victim.edges if other.caller == edge.caller))
         if isinstance(edge.dependency, ServiceName):
@@ -80,6 +82,7 @@ class EdgeEscapes:
         These are the peers on the dependency's port that are neither Services nor pods of the cluster. Resolving the
         dependency's name again would not rule any out, because the caller may have an older answer or another resolver.
         """
+        # A dependency that was given as one IP address has no aliases, unless it was seen together with others.
         if edge_resolution.is_ip_address(dependency.host) and not edge.observed_with:
             return set()
         addresses = {peer.address for peer in peers if peer.port == dependency.port}

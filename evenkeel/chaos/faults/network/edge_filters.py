@@ -55,6 +55,7 @@ def caller_namespaces(victim: Victim) -> list[str]:
 
 def are_filtered(context: ExperimentContext, victim: Victim) -> bool:
     """Return whether all of the victim's pods that still exist have their filters."""
+    # `hit_packets` has one counter for each filtered edge, so it is empty only if the pod has no filter.
     return all(state.hit_packets for state in read_states(context, victim).values())
 
 

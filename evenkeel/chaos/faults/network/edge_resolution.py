@@ -1,4 +1,7 @@
-"""Finds the pods of an edge's caller, and the addresses of its dependency."""
+"""Finds the pods of an edge's caller, and the addresses of its dependency.
+
+An edge is the traffic from one workload (the caller) to a Service or an address (the dependency).
+"""
 
 from __future__ import annotations
 
@@ -38,7 +41,7 @@ def resolve(context: ExperimentContext, edge: NamedEdge, impairment: Impairment)
         destinations = service_destinations(context, edge.dependency)
     else:
         addresses = _host_addresses(context, edge.dependency, pods[0].node)
-        addresses |= {alias.host for alias in edge.observed_with}
+        addresses |= {alias.host for alias in edge.observed_with}  # further addresses that were seen in traffic
         destinations = {
             Destination(address, edge.dependency.port, protocol) for address in addresses for protocol in PROTOCOLS
         }

@@ -68,7 +68,8 @@ def responding_pods_poller(context: ExperimentContext) -> Poller:
 def readmission_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the step in which the victim gets traffic again.
 
-    It is required only if responses name their pod, as those of agnhost's netexec do at /hostname.
+    The step is required only if the victim's name appeared in responses before the fault, as it does with agnhost's
+    netexec at /hostname. Otherwise its return can't be seen. The `poller` argument is what marks a step as required.
     """
     pod = observation.victim.name
     failure_end = observation.injected + FAILURE_DURATION_S
@@ -102,7 +103,8 @@ def check_external_clients(record: InjectionRecord) -> list[Check]:
 def check_ejected(target: str, record: InjectionRecord) -> Check:
     """Check the share of requests to a probe target that failed after the time limit for ejecting the endpoint.
 
-    The threshold is the limit `failed-percent`, and the time limit is `taken-out`.
+    The load balancer gets the policy's `taken-out` seconds to stop using the failing pod. From then until the failure
+    ends, at most `failed-percent` of the requests may fail.
     """
     limit_s = record.limit("taken-out")
     max_percent = record.limit("failed-percent")

@@ -62,6 +62,11 @@ class Partition(Fault):
     persistence = Persistence(is_partitioned)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return the node or zone to cut off: the one that the test names, or else the one that `target` describes.
+
+        The victim's kind tells `inject` what to do. "Link" takes one node's link down, "Network" drops packets in both
+        directions, and "Inbound" drops only the packets to the victim.
+        """
         on = context.on
         kind = "Inbound" if target == "one-way" else "Network"
         if target == "worker" and not isinstance(on, NamedZone):

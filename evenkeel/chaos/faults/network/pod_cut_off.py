@@ -23,6 +23,7 @@ DISCARD_PORT = 9  # any port would do, because a refusal is a response too
 def is_cut_off(context: ExperimentContext, victim: Victim) -> bool:
     """Return whether the pod still has the rules for both directions, or has no process left."""
     listing = shell(context.cluster, victim.node, pod_filter.cut_off_state_script(victim.uid))
+    # The listing is empty if the pod is gone. A missing rule counts 0, and `evidence` has made both rules drop packets.
     return not listing or all(pod_filter.parse_dropped(listing).values())
 
 

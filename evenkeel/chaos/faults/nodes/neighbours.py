@@ -37,6 +37,7 @@ def neighbour_poller(context: ExperimentContext) -> Poller:
     pod_lists = [CachedList(context.rest, path, Pod) for path in _pod_paths(context)]
 
     def poll() -> Mapping[str, Any]:
+        # The observer reports no changes after an empty poll, so this constant entry keeps the result non-empty.
         states: dict[str, Any] = {"neighbours": ""}
         for pod in (pod for pods in pod_lists for pod in pods.read()):
             states[f"{OBSERVATION_KEY_PREFIX}{pod.namespace}/{pod.name}"] = Neighbour(

@@ -41,7 +41,7 @@ def require_drainable(context: ExperimentContext, victim: Victim) -> list[Refusa
         observed = "no PodDisruptionBudget would block its drain"
         refusals = [] if refusals else [Refusal(f"Node {victim.node}", observed, "see `kubectl get pdb -A`")]
     advice = "an eviction would delete it permanently: move it or delete it by hand"
-    # Evenkeel's own probe pods and relay are exempt: they hold no data, and a plan moves them before its drain.
+    # Evenkeel's own probe pods and relay are exempt. They hold no data, and a plan moves them before its drain.
     unmanaged = [pod for pod in pods if pod.controller is None and placements.RUN_ID_LABEL not in pod.labels]
     return [
         *refusals,
@@ -50,11 +50,12 @@ def require_drainable(context: ExperimentContext, victim: Victim) -> list[Refusa
 
 
 def eviction_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
-    """Return one footprint with the node's evictable pods and the budgets that limit their eviction."""
+    """Return the pods that the drain hits as one footprint, with the budgets that limit how many go at a time."""
     pods = evictable(context.rest, victim.node)
     namespaces = sorted({pod.namespace for pod in pods})
     budgets = [budget for namespace in namespaces for budget in app_pods.binding_budgets(context.rest, namespace)]
-    if victim.target == BLOCKED_TARGET:  # the test may relax or delete the budgets that block it
+    # The test may relax or delete the budgets that block the drain, so don't count on those to protect any pod.
+    if victim.target == BLOCKED_TARGET:
         budgets = [budget for budget in budgets if not app_pods.is_exhausted(budget)]
     return [Footprint(uids={pod.metadata.uid for pod in pods}, budgets=budgets)]
 
@@ -146,6 +147,7 @@ class NodeDrain(Fault):
         }
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        """Return whether the node became cordoned, and is empty or, in a blocked drain, had an eviction refused."""
         if victim.target == BLOCKED_TARGET:
             key = _cordon_key(victim)
             return (before[key], after[key]) == ("yes", "no") and bool(after.get(_REFUSED))

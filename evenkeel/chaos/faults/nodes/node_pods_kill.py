@@ -17,7 +17,8 @@ from evenkeel.chaos.safety.preflight import Refusal
 def require_unexhausted_budgets(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return a refusal for each of the application's budgets that allows no disruption now.
 
-    The fault simulates an involuntary disruption, so it may exceed a budget, as a node failure would.
+    The fault simulates an involuntary disruption, so it may exceed a budget, as a node failure would. If it kills every
+    Ready pod, nothing is refused here: that needs the user's consent to an outage, which overrides a budget.
     """
     pods = context.app_pods()
     return [] if app_pods.includes_all_ready_pods(victim, pods) else app_pods.exhausted_budgets(context, pods)

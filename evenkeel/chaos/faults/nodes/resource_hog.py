@@ -57,7 +57,7 @@ def provide_images(context: ExperimentContext, victim: Victim) -> None:
 def hog_steps(observation: Observation) -> list[RecoveryStep]:
     """Return a step for each state of the hog, for its termination, and for each disruption of a neighbour.
 
-    The termination is required only for a memory or disk hog.
+    The experiment waits for the termination only with a memory or disk hog. A step is required if it names a `poller`.
     """
     states = _hog_states(observation)
     victim = observation.victim
@@ -157,6 +157,7 @@ class ResourceHog(Fault):
         return {f"pod {victim.tag}": helper_pods.pod_state(context.pod(NAMESPACE, victim.tag))}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        """Return whether the CPU hog uses CPU, the inodes have run out, or the memory or disk hog was terminated."""
         [old] = before.values()
         [new] = after.values()
         if victim.target == CPU_TARGET:
@@ -188,6 +189,7 @@ def _hog_states(observation: Observation) -> list[tuple[float, str]]:
 
 
 def _hog_spec(context: ExperimentContext, victim: Victim) -> dict[str, Any]:
+    """Return the spec of the hog's pod. For inodes it is an idle pod, which only shows that no pod can start."""
     timeout = ("--timeout", f"{HOG_DURATION_S}s")
     if victim.target == CPU_TARGET:
         node = next(node for node in context.nodes() if node.name == victim.node)

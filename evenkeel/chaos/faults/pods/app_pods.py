@@ -82,9 +82,9 @@ def require_allowed_disruption(context: ExperimentContext, victim: Victim) -> li
     lost: list[Pod] = []
     for app_context in targeted(context):  # one budget may select the pods of several applications
         pods = app_context.app_pods()
-        unnoticed = [pod for pod in pods if pod.ready and context.is_lost_to_others(pod)]
-        if not includes_all_ready_pods(victim, [pod for pod in pods if pod not in unnoticed]):
-            lost += [pod for pod in pods if pod.metadata.uid in victim.uids or pod in unnoticed]
+        hit_by_others = [pod for pod in pods if pod.ready and context.is_lost_to_others(pod)]
+        if not includes_all_ready_pods(victim, [pod for pod in pods if pod not in hit_by_others]):
+            lost += [pod for pod in pods if pod.metadata.uid in victim.uids or pod in hit_by_others]
     return budget_violations(binding_budgets(context.rest, victim.namespace), lost) if lost else []
 
 

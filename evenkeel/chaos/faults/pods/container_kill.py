@@ -107,6 +107,7 @@ def _containers(context: ExperimentContext, victim: Victim) -> list[Victim]:
 
 
 def _kill(context: ExperimentContext, victim: Victim) -> None:
+    """Send SIGKILL to every process of the victim's container. Raises `ClusterError` if none was found."""
     container_id = restarts.container_status(context, victim).container_id.rpartition("/")[2]
     result = context.cluster.exec(victim.node, ["sh", "-c", KILL_SCRIPT, "sh", container_id])
     if not result.stdout.split():

@@ -81,8 +81,8 @@ def await_replacement(rest: Rest, app: Application, is_reverted: Callable[[Pod],
 
     Source: Kubernetes documentation, "StatefulSets", section "Forced rollback".
     """
-    replacement = RollbackProgress()
-    for _ in replacement.attempts(every_s=0.5):
+    progress = RollbackProgress()
+    for _ in progress.attempts(every_s=0.5):
         if not exists(rest, app):
             return
         current = workload(rest, app)
@@ -92,8 +92,8 @@ def await_replacement(rest: Rest, app: Application, is_reverted: Callable[[Pod],
             pods = [pod for pod in listed if is_reverted(pod)]
             if not pods:
                 return
-            replacement.note(len(pods))
+            progress.note(len(pods))  # the timeout restarts whenever fewer pods are left
             for pod in pods:
                 if app.kind == STATEFUL_SET and not pod.ready and not pod.metadata.deletion_timestamp:
                     overlap.delete_pod(rest, pod)
-    raise replacement.stalled(str(app))
+    raise progress.stalled(str(app))

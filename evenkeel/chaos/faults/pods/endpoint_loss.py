@@ -42,7 +42,10 @@ def require_no_leftovers(context: ExperimentContext, victim: Victim) -> list[Ref
 
 
 def endpoint_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the required steps in which the Service loses an endpoint, and has all of them again."""
+    """Return the required steps in which the Service loses an endpoint, and has all of them again.
+
+    The time limit of the second step runs from the removal, plus the time for which the fault keeps the pod unready.
+    """
     counts = [(at, len(poll.ready_endpoints)) for at, poll in endpoints.polls(observation) if at > observation.injected]
     removed = next((at for at, count in counts if count < endpoints.REPLICAS), None)
     restored = None
@@ -104,6 +107,7 @@ class EndpointLoss(Fault):
         return Victim("Service", endpoints.SERVICE_NAME, NAMESPACE, reason=reason, target=target)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        """Delete one pod of the Service, or keep it out of the endpoints for `UNREADY_DURATION_S` and let it return."""
         pod = endpoints.service_pods(context)[0].name
         if victim.target == DELETED_TARGET:
             context.rest.delete(f"{helper_pods.PODS_PATH}/{quote_name(pod)}", missing_ok=False)

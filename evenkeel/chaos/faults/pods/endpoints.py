@@ -196,8 +196,8 @@ def check_endpoint_count(polls: Sequence[tuple[float, ServicePoll]]) -> Check:
 def check_only_ready_reached(polls: Sequence[tuple[float, ServicePoll]], limit_s: float = PROXY_SYNC_LIMIT_S) -> Check:
     """Check that no pod got traffic more than `limit_s` seconds after its removal from the endpoints.
 
-    A poll reads the endpoints before it sends requests. A pod that returned in between is listed in the next poll, and
-    does not count.
+    A poll reads the endpoints before it sends requests, so a pod may have become an endpoint again in between. Traffic
+    to a pod is therefore ignored if the next poll lists that pod.
     """
     name = "only-ready-reached"
     if not any(poll.responding_pods for _, poll in polls):

@@ -47,7 +47,11 @@ class ProcessChoice:
             raise ValueError(f"process={self.process!r}: give a name, or a part of a command line")
 
     def among(self, processes: Sequence[Process], place: str) -> Process:
-        """Return the chosen one of the processes in `place`, which are in order of age. Raises `NoVictimError`."""
+        """Return the chosen one of the processes in `place`, which are in order of age. Raises `NoVictimError`.
+
+        An exact name wins over a match of the command line. If several processes match, `nth` must pick one. Without
+        `process` and `nth`, the result is the oldest process.
+        """
         matching = list(processes)
         if self.process is not None:
             named = [process for process in processes if process.name == self.process]
@@ -64,7 +68,7 @@ class ProcessChoice:
 
 @dataclass(eq=False)
 class HitContainer:
-    """A running container in which one process gets a signal, and what has become of that process."""
+    """A running container in which one process, the `receiver`, gets a signal, and what has become of that process."""
 
     pod: Victim
     name: str
@@ -118,7 +122,8 @@ class HitContainer:
         """
         now = time.monotonic()
         processes = self.processes(observation.context)
-        if not _find(self.main, processes):  # until the kubelet reports a new container, the pod's status is stale
+        # If the main process has exited, the pod may still look Ready. Wait until the kubelet reports a new container.
+        if not _find(self.main, processes):
             return unresponsive.running_containers(pod).get(self.name) not in (None, self.runtime_id)
         if _find(self.receiver, processes):
             grace_s = pod.spec.grace_seconds if signal in SHUTDOWN_SIGNALS else 0
@@ -137,6 +142,7 @@ class ProcessSignal(Fault):
     disruption = unresponsive.DISRUPTION
 
     def __init__(self, signal: Signal, choice: ProcessChoice) -> None:
+        """Set up the fault. A stop signal lasts until the rollback. Any other is observed until the pod has reacted."""
         self.id = "signal"
         self.title = f"send {signal} to a process"
         self._signal = signal
@@ -152,6 +158,7 @@ class ProcessSignal(Fault):
             self.is_gradual = True  # the pod still looks healthy while its process shuts down
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return the Ready pod with the fewest restarts, and remember the container and process to signal."""
         pod = app_pods.ready_pods(context, sort_key=lambda pod: (pod.restarts, pod.name))[0]
         container = self._choice.container or default_container(pod)
         self._container = HitContainer.of(pod, container)
@@ -159,10 +166,11 @@ class ProcessSignal(Fault):
         self._process = self._choice.among(processes, str(self._container))
         self._container.main, self._container.receiver = processes[0], self._process
         victim = Victim.from_pods(pod, container=container, reason=f"{self._process} in container {container}")
-        self._receiver(processes, victim)
+        self._receiver(processes, victim)  # raises if the signal would have no effect
         return victim
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
+        """Send the signal. For a stop signal, also start a timer on the node that lets the process continue later."""
         processes = self._container.processes(context)
         self._process = self._receiver(processes, victim)
         script = signals.send_script(self._process, self._signal)

@@ -26,16 +26,16 @@ def remove(
         RollbackError: They are not replaced in time.
         RestError: A request failed.
     """
-    replacement = RollbackProgress()
+    progress = RollbackProgress()
     remaining: Sequence[ReplicaSet] = ()
-    for _ in replacement.attempts(POLL_S):
+    for _ in progress.attempts(POLL_S):
         current = rest.find(api_path(app), Deployment) if app.kind == DEPLOYMENT else None
         if current and 0 < current.status.observed_generation < current.metadata.generation:
-            continue  # the controller may still create the revision
+            continue  # the controller has not seen the reverted template, and may still create a test ReplicaSet
         if not (remaining := find()):
             return
-        replacement.note(sum(replica_set.status.replicas for replica_set in remaining))
-        # With Recreate, the controller needs a ReplicaSet until even its terminating pods are gone.
+        progress.note(sum(replica_set.status.replicas for replica_set in remaining))
+        # With Recreate, keep a ReplicaSet until its terminating pods are gone, or new pods would start beside them.
         with_pods = _with_running_pods(rest, app) if current and current.spec.strategy.type == "Recreate" else ()
         for replica_set in remaining:
             if not (replica_set.spec.replicas or replica_set.status.replicas or replica_set.name in with_pods):
@@ -43,10 +43,11 @@ def remove(
                 rest.delete_by_uid(path, replica_set.metadata.uid)
         if current and current.spec.paused and any(replica_set.spec.replicas for replica_set in remaining):
             raise IncompleteRollbackError(f"somebody has paused {app}; it keeps pods of the test until it is resumed")
-    # The wait has timed out. A harmless revision has the earlier pod spec, so another spec is somebody else's release.
+    # The wait has timed out. A harmless revision has the same pod spec as the reverted Deployment. If the two differ,
+    # somebody else has released a new version meanwhile, and it is their rollout that is stuck.
     if current and is_harmless and any(old.spec.template.spec != current.spec.template.spec for old in remaining):
         raise IncompleteRollbackError(f"a newer release of {app} is stuck; pods of the test serve until it is fixed")
-    raise replacement.stalled(str(app))
+    raise progress.stalled(str(app))
 
 
 def _with_running_pods(rest: Rest, app: Application) -> set[str]:

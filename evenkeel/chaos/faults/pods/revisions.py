@@ -1,6 +1,7 @@
 """Rolls out a test revision of a workload, observes the rollout, and removes the revision without a trace.
 
-An annotation in the pod template creates the new revision and identifies its pods and its ReplicaSet.
+An annotation in the pod template creates the new revision and identifies its pods and its ReplicaSet. Its value is
+called the tag. A bad revision also has readiness probes that always fail.
 """
 
 from __future__ import annotations
@@ -105,6 +106,7 @@ def without_test_revision(template: Template, tag: str, probes: Probes) -> Templ
         if container["name"] in probes and value_at(container, ("readinessProbe", "tcpSocket", "port")) == CLOSED_PORT:
             failing = container.pop("readinessProbe")
             if original := probes[container["name"]]:
+                # Restore the original probe, but keep any field that somebody has edited in the failing one since.
                 container["readinessProbe"] = undone(original, _FAILING_PROBE, failing)
     return template
 
@@ -238,6 +240,7 @@ def lost_pods(states: Sequence[RolloutState]) -> set[str]:
     With a constant number of replicas, a rollout never removes a new pod and never creates an old pod. If either
     happened, something else has removed a pod. Otherwise the result is empty.
     """
+    # Compare consecutive states only while the template is the test revision's, because a rollback does the opposite.
     steps = [(before, after) for before, after in pairwise(states) if after.new_desired]
     if not any(before.new_uids - after.new_uids or after.old_uids - before.old_uids for before, after in steps):
         return set()

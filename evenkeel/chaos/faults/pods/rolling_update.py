@@ -62,6 +62,7 @@ def require_working_strategy(context: ExperimentContext, victim: Victim) -> list
 
 
 def _strategy_refusals(context: ExperimentContext) -> list[Refusal]:
+    """Return the first reason why a rollout of one workload would not begin or finish, or an empty list."""
     workload = context.workload()
     if isinstance(workload, Deployment) and workload.spec.paused:
         return [Refusal(context.app, "is paused", "nothing would be rolled out: `kubectl rollout resume` it first")]
@@ -71,7 +72,8 @@ def _strategy_refusals(context: ExperimentContext) -> list[Refusal]:
         bounds = revisions.rollout_bounds(workload)
     except InvalidValueError as error:
         return [Refusal(context.app, str(error), "correct its update strategy")]
-    if bounds.problem and bounds.unavailable < bounds.replicas:  # the user may consent to stopping all pods
+    # A strategy that stops all pods at once also has a `problem`. It is not refused here, as the user may accept that.
+    if bounds.problem and bounds.unavailable < bounds.replicas:
         return [Refusal(context.app, bounds.problem, "correct its update strategy: the rollout would never end")]
     if not bounds.unavailable and not bounds.surge:
         advice = "test an update through its operator, with `chaos.patched`"
@@ -96,7 +98,8 @@ def rollout_footprints(context: ExperimentContext, victim: Victim) -> list[Footp
     footprints = [_footprint(app_context) for app_context in targeted(context)]
     if len(footprints) == 1:
         return footprints
-    # A Service that selects several of the workloads may lose the pods of all of them at once.
+    # Add one footprint for all workloads whose rollout stops every pod. A Service that selects several of them may lose
+    # all those pods at once.
     stopped = {uid for footprint in footprints if footprint.max_pods >= len(footprint.uids) for uid in footprint.uids}
     return [*footprints, Footprint(uids=stopped, namespace=victim.namespace)]
 
@@ -114,7 +117,7 @@ def _footprint(context: ExperimentContext) -> Footprint:
 
 def _parts(context: ExperimentContext, victim: Victim) -> list[tuple[ExperimentContext, Victim]]:
     """Return a context and a victim for each targeted workload. Each victim has the tag of its own test revision."""
-    if not victim.members:
+    if not victim.members:  # the test has named no workloads, so only the application is updated
         return [(context, replace(victim, tag=_lasting_tag(context, victim) or victim.tag))]
     parts: list[tuple[ExperimentContext, Victim]] = []
     for index, app_context in enumerate(targeted(context)):
@@ -263,6 +266,7 @@ def _roll_out(context: ExperimentContext, victim: Victim) -> None:
         time.sleep(ROLLBACK_DELAY_S)
         revisions.revert_template(context.rest, app, victim.tag, probes)
         if app.kind == application.STATEFUL_SET:
+            # A StatefulSet waits forever for a pod that is never Ready, so such pods must be deleted.
             controller_revisions.replace_pods(context.rest, app, victim.tag)
 
 

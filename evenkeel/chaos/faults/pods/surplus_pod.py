@@ -99,6 +99,11 @@ class SurplusPod(Fault):
     checks = (During(check_others_untouched, pollers=(PODS,)), AfterRollback(check_apply_is_idempotent))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
+        """Return the extra pod, which does not exist yet, with the ReplicaSet that is to adopt it as its `owner`.
+
+        Raises `NoVictimError` if that pod could become a second writer of a volume, or unless all Ready pods belong to
+        one ReplicaSet.
+        """
         pods = context.app_pods()
         if overlap.after_any_deletion(pods, pods):
             raise NoVictimError(

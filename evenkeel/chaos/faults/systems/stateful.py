@@ -1,4 +1,8 @@
-"""The shared parts of faults that hit a leader-based stateful system, such as a database or a message broker."""
+"""The shared parts of faults that hit a leader-based stateful system, such as a database or a message broker.
+
+The experiment's target names the system. It is either built in, which means that Evenkeel can deploy it and knows its
+clients, or it is a labelled system: the user's own database, whose leader is recognized by a pod label.
+"""
 
 from __future__ import annotations
 
@@ -132,7 +136,8 @@ def require_majority(context: ExperimentContext, victim: Victim) -> list[Refusal
     needed = len(pods) // 2 + 1
     if context.target == labelled_system.TARGET:
         needed = max(1, len(others))
-        # Operators give the leader a budget of its own, to switch over before a drain. It never allows a disruption.
+        # Ignore a budget that selects only the leader. Operators create one to get time for a switchover before a
+        # drain, and it never allows a disruption.
         budgets = [budget for budget in budgets if any(matches(budget.spec.selector, pod.labels) for pod in others)]
     refusals = budget_violations(budgets, [pod for pod in pods if pod.metadata.uid == victim.uid])
     remaining = sum(pod.ready for pod in others)
@@ -198,7 +203,7 @@ def write_check_url(context: ExperimentContext) -> str:
         return ""
     url = system.client_url(access) + system.write_check_suffix
     try:
-        clients.find(url)
+        clients.find(url)  # only checks that a client for this URL is available
     except DataError:
         return ""
     return url
@@ -245,6 +250,7 @@ def new_leader(observation: Observation) -> Change | None:
     )
     if takeover is not None or (history and history[-1].new != victim.name):
         return takeover
+    # No other member has taken over, and the leader still has the victim's name. Look for the recreated pod.
     for change in observation.changes_to(f"pods/{member_selector(observation)}"):
         if any(pod.ready and pod.name == victim.name and pod.uid != victim.uid for pod in change.new or ()):
             at = max(change.at, history[-1].at) if history else change.at  # it may be Ready before it leads

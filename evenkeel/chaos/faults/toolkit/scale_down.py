@@ -96,6 +96,7 @@ class ScaleDown(Fault):
         }
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
+        """Return whether the workload has fewer replicas and pods, and the removed pod has finished terminating."""
         has_ended = set(after["terminating"]) <= set(before["terminating"])
         return has_ended and all(after[key] < before[key] for key in ("replicas", "pods"))
 

@@ -43,6 +43,9 @@ def start(
 ) -> None:
     """Run the hypothesis and the method of the fault's file. `action` takes the place of the file's own.
 
+    `variables` are added to the file's configuration. The hypothesis is left out if the application is of an unknown
+    kind, or if another fault has hit it.
+
     Raises:
         ClusterError: The hypothesis does not hold, or the action has failed.
     """
@@ -68,7 +71,7 @@ def finish(context: ExperimentContext, victim: Victim) -> Check:
     """
     for _ in attempts(REPLACEMENT_TIMEOUT_S, every_s=0.5):
         context.checkpoint()
-        with suppress(RestError):  # the probe reports an error that lasts
+        with suppress(RestError):  # try again; if the error persists, the hypothesis reports it
             if not _has_steady_state(context) or _has_its_replicas(context):
                 break
     return execution.finish(execution.pending_path_of(victim.tag), context.checkpoint)

@@ -1,4 +1,8 @@
-"""ELA-01 and ELA-02: the autoscaler scales a service up under load and down again after it."""
+"""ELA-01 and ELA-02: the autoscaler scales a service up under load and down again after it.
+
+The `subject` is the Deployment under load, and a `track` is the recording of its traffic and pods. In the schedule of
+the traffic, `warm`, `hold` and `cool` are the seconds before, at and after the peak rate.
+"""
 
 from __future__ import annotations
 
@@ -92,7 +96,10 @@ def _surge(context: LoadContext) -> tuple[SampledDeployment, float]:
 
 
 def _follow_schedule(context: LoadContext) -> tuple[SampledDeployment, float]:
-    """Send load at fixed rates. Return the Deployment and the start of the peak."""
+    """Send load at fixed rates until the service has scaled down again, or until the schedule ends.
+
+    Return the Deployment and the monotonic time at which the peak began.
+    """
     subject, locust = _start(context)
     traffic = locust.traffic
     context.values["hold_s"] = traffic.hold
@@ -105,6 +112,7 @@ def _follow_schedule(context: LoadContext) -> tuple[SampledDeployment, float]:
     peak_start = next(float(second.t) for second in locust.seconds() if second.planned_requests >= traffic.peak)
     context.mark("load", f"{traffic.peak:g} requests a second instead of {traffic.base:g}", at=peak_start)
     samples = context.samplers[subject.deployment].samples
+    # "least" is the `minReplicas` of the user's own autoscaler.
     minimum = int(context.values.get("least", MIN_REPLICAS))
     locust.wait(until=lambda: has_settled(samples, peak_start + traffic.hold, minimum))
     return subject, peak_start
@@ -123,7 +131,11 @@ def _start(context: LoadContext) -> tuple[SampledDeployment, RunningTraffic]:
 
 
 def _deploy_service(context: LoadContext) -> tuple[SampledDeployment, LoadTraffic]:
-    """Deploy a service with an autoscaler, and return it with traffic that lasts as long as its objectives need."""
+    """Deploy a service with an autoscaler, and return it with traffic that lasts as long as its objectives need.
+
+    The peak lasts as long as a healthy autoscaler may take to get new pods Ready. The low rate after it lasts as long
+    as the autoscaler may take to remove them again.
+    """
     deployment, service = context.manifest()
     container = deployment["spec"]["template"]["spec"]["containers"][0]
     container["resources"]["requests"]["cpu"] = f"{POD_CPU_REQUEST_MILLICORES}m"
@@ -131,6 +143,7 @@ def _deploy_service(context: LoadContext) -> tuple[SampledDeployment, LoadTraffi
     if context.variant == "no-requests":
         container["resources"] = {}
     (scaler,) = context.manifest("scaler", window=0 if context.variant == "hasty" else STABILIZATION_WINDOW_S)
+    # Forbid scaling until the pods are idle, because the autoscaler would take the CPU of their start for load.
     scaler["spec"]["maxReplicas"] = MIN_REPLICAS
     subject = context.deploy(deployment, service, scaler, scaler="subject")
     target_percent = scaler["spec"]["metrics"][0]["resource"]["target"]["averageUtilization"]
@@ -262,7 +275,8 @@ def _waive_accepted_errors(
             new.at for old, new in steps if (new.desired_replicas or 0) < (old.desired_replicas or 0)
         ],
     }
-    accepted = [cause for cause in times if cause in recording.values]  # the run notes there what the policy accepts
+    # `_watch_own_service` has added a key to `values` for each of these weaknesses that the policy accepts.
+    accepted = [cause for cause in times if cause in recording.values]
     changes = [at for cause in accepted for at in times[cause]]
     failures = [second.t for second in track.seconds_between(start, end) if second.failed]
     is_explained = all(
@@ -276,6 +290,9 @@ def _waive_accepted_errors(
 
 def _watch_own_service(context: LoadContext) -> SampledDeployment:
     """Start sampling the user's own service and its HorizontalPodAutoscaler, and return it.
+
+    For the evaluation, this records in `context.values` the autoscaler's `minReplicas` as "least", and which of two
+    weaknesses the policy accepts for this service.
 
     Raises:
         LoadTestError: No HorizontalPodAutoscaler targets the Deployment.

@@ -68,6 +68,7 @@ class NonCpuAutoscaling(LoadScenario):
         except LoadTestError:  # `evaluate` reports that it never scaled down
             return
         finally:
+            # Stop Prometheus from scraping the gateway of this test.
             context.cluster.set_scrape_targets(context.namespace, [])
         context.mark("recovered", "one pod again")
 

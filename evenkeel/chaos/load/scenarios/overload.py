@@ -78,6 +78,8 @@ class Overload(LoadScenario):
         start, end = recording.span
         bulk = recording.track(BULK_TRAFFIC_NAME).stats_between()
         fragile = recording.track(FRAGILE_TRAFFIC_NAME).stats_between()
+        # Count the refusals of each traffic. For the failing backend, a refusal means that the circuit breaker was
+        # open.
         refused, short_circuited = (
             stats.statuses.get(429, 0) + stats.statuses.get(503, 0) for stats in (bulk, fragile)
         )

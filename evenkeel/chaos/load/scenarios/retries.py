@@ -55,7 +55,8 @@ class Retries(LoadScenario):
             ),
         )
         began = context.mark("load", f"{ORDERS_PER_S:g} orders a second, each retried for up to {RETRY_TIMEOUT_S:g} s")
-        # SIGKILL: a deleted pod gets SIGTERM even without a grace period, and finishes its requests.
+        # Prefer F-02, which kills a container with SIGKILL. F-01 deletes the pod, which gets SIGTERM even without a
+        # grace period, and so finishes its requests.
         crash = ("F-02", "any") if context.can_inject("F-02") else ("F-01", "kill")
         for number, app in enumerate((ORDERS_SERVICE, GATEWAY_SERVICE, ORDERS_SERVICE, ORDERS_SERVICE)):
             time.sleep(max(0.0, began + 1 + 3 * number - time.monotonic()))
@@ -64,11 +65,14 @@ class Retries(LoadScenario):
                 pass
         for app in REPLICAS:
             _wait_ready(context, app)
+        # F-04 cuts the power of a worker node.
         if context.variant == "idempotent" and context.can_inject("F-04"):
             with context.injected("F-04", "worker", ORDERS_SERVICE):
                 time.sleep(NODE_OFF_S)
         locust.stop(grace_s=3 * RETRY_TIMEOUT_S)  # an order enters the ledger only after its last attempt
         context.mark("ended", "the last client has finished")
+        # The service stores each order as a ConfigMap. Compare those with the ledger, the clients' record of their
+        # orders.
         path = resource_path("configmaps", context.namespace)
         query = {"labelSelector": "kind=order"}
         stored_orders: dict[str, Any] = context.rest.get(path, dict, query, timeout_s=15.0)  # with a quorum

@@ -66,6 +66,7 @@ class RollingUpdate(LoadScenario):
     def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         track = recording.subject
         start, end = recording.span
+        # Each "acted" mark is the start of one rollout. Failed requests are counted from there to the next rollout.
         actions = [mark for mark in recording.marks if mark.kind == "acted"]
         for mark, until in zip(actions, [*(mark.at for mark in actions[1:]), END_OF_TIME], strict=True):
             evaluation.add_errors("errors", track, mark.at, until, prefix=f"{mark.what}: ")

@@ -100,6 +100,8 @@ def find(kubeconfig: Path | None, context: str | None) -> KindCluster:
 def provision(timings: str, keep: bool, progress: ProgressCallback) -> Iterator[str]:
     """Create a kind cluster for one run and delete it afterwards. An existing cluster is used and kept.
 
+    `timings` is ignored: this yields "default", because kind always runs with Kubernetes' default timings.
+
     Raises:
         ProviderUnavailableError: kind or a container engine is not installed.
         ClusterError: The cluster cannot be created.
@@ -185,6 +187,7 @@ def load_local_images(
 def _created(
     keep: bool, progress: ProgressCallback, addon_names: Sequence[str], size: Size, run_directory: Path | None
 ) -> Iterator[KindCluster]:
+    """Create the cluster, and delete it afterwards unless `keep` is set, also if the creation fails halfway."""
     with _as_only_creator():
         require_creatable()
         try:
@@ -235,7 +238,7 @@ def _delete_cluster(progress: ProgressCallback) -> None:
     progress("deleting the cluster")
     try:
         _kind("delete", "cluster", "--name", CLUSTER_NAME)
-    except KeyboardInterrupt:  # it has ended kind too
+    except KeyboardInterrupt:  # Ctrl-C has also ended the `kind` process, so repeat the deletion
         _kind("delete", "cluster", "--name", CLUSTER_NAME)
         raise
 
@@ -263,6 +266,7 @@ def _create_cluster(progress: ProgressCallback, addon_names: Sequence[str], size
 
 
 def _create_nodes(size: Size, output: Path) -> None:
+    """Run `kind create cluster`, and write what it prints to `output`. Raises `ClusterError` if it fails."""
     command = ["kind", "create", "cluster"]
     # Otherwise kind deletes nodes that fail, and their logs. A script that stands in for kind may lack the option.
     if "--retain" in program.run([*command, "--help"], READY_TIMEOUT_S).stdout:
@@ -274,7 +278,8 @@ def _create_nodes(size: Size, output: Path) -> None:
         result = program.run(command, COMMAND_TIMEOUT_S)
     output.write_text(printed := result.stdout + result.stderr)
     if result.returncode:
-        # kind's error names the command, and kubeadm's, which follows it, the cause. Then comes a stack trace.
+        # The first error is kind's, and only names the command that failed. A second one is kubeadm's, and names the
+        # cause, so it is preferred.
         errors = re.findall(r"(?im)^error:? (.+)", printed)
         raise ClusterError(program.last_line("\n".join(errors[:2]) or printed))
 

@@ -51,12 +51,14 @@ class Size:
         return reasons
 
     def configuration(self) -> str:
-        """Return kind's configuration file. All before `nodes`, its last key, stays as it is written."""
+        """Return kind's configuration file with only the nodes of this size. The text before `nodes` is unchanged."""
         settings, key, listed = CONFIGURATION.read_text().partition("\nnodes:\n")
         nodes = yaml.safe_load(listed)
         control_planes = [node for node in nodes if node["role"] == CONTROL_PLANE]
         workers = [node for node in nodes if node["role"] != CONTROL_PLANE]
-        further = [prerequisites.NODE] if self.has_prerequisite_node else []
+        prerequisite_nodes = [prerequisites.NODE] if self.has_prerequisite_node else []
         return (
-            settings + key + yaml.safe_dump(control_planes[: self.control_planes] + workers[: self.workers] + further)
+            settings
+            + key
+            + yaml.safe_dump(control_planes[: self.control_planes] + workers[: self.workers] + prerequisite_nodes)
         )

@@ -167,6 +167,7 @@ class State:
 
 
 def _problems_of_container(status: ContainerStatus, image: str) -> Iterator[tuple[Cause, str]]:
+    """Yield at most one problem: the image can't be pulled, or the container can't be created or keeps exiting."""
     waiting, ended = status.state.waiting, status.state.terminated or status.last_state.terminated
     if waiting is not None and "Image" in waiting.reason:
         yield Cause.IMAGE, f"the image {image} can't be pulled"
@@ -226,7 +227,11 @@ def read(rest: Rest) -> State:
 
 @dataclass
 class Watch:
-    """Follows the pending workloads over time. `announce` gets each obstacle once, as soon as it is certain."""
+    """Follows the pending workloads over time. `announce` gets each obstacle once, as soon as it is certain.
+
+    An obstacle is *certain* when more waiting is not expected to remove it. *Progress* means that a workload has
+    appeared, has started for the first time, or has more Ready pods than ever before.
+    """
 
     announce: Callable[[Obstacle], None]
     pending: dict[str, Pending] = field(default_factory=dict)
@@ -245,7 +250,8 @@ class Watch:
         An obstacle becomes certain when it has lasted for `CERTAIN_S` and a retry is not expected to remove it. Each
         certain obstacle is announced once.
         """
-        # Only a first time is progress, or a pod that is Ready between its crashes would be awaited forever.
+        # Only a first start or a new high of Ready pods is progress. Otherwise a pod that is Ready between its crashes
+        # would reset the timeout forever.
         started = self.pending.keys() - pending.keys() - self._started
         grown = {
             name: workload.ready
@@ -270,7 +276,10 @@ class Watch:
         self._announced.update(lasting)
 
     def _may_retry(self, name: str, cause: Cause) -> bool:
-        """A container may have crashed only because another workload had not started yet."""
+        """Return whether a crashing workload has not restarted since the last progress.
+
+        It may have crashed only because another workload had not started yet, so its next restart may succeed.
+        """
         return (
             cause is Cause.CRASH and 0 < self.pending[name].restarts <= self._at_progress.get(name, Pending()).restarts
         )

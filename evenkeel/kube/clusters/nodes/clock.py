@@ -87,6 +87,7 @@ def read_offsets(machine: Machine, program: str) -> dict[int, int]:
 
 def _read_mappings(machine: Machine, program: str) -> list[_Mapping]:
     """Return the kernel's original vDSO, followed by the copy in each process of the program."""
+    # The shell's own process (`$$`) comes first. It is never patched, so its vDSO is the original.
     output = machine.check_output(f"{FIND_PROCESSES_SCRIPT}set -- $$ $(find_processes {program})\n{_READ_VDSO_SCRIPT}")
     mappings = [
         _Mapping(int(pid), int(begin), b64decode(data)) for pid, begin, data in map(str.split, output.splitlines())

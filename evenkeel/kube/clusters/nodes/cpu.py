@@ -29,6 +29,7 @@ def usage(machines: Sequence[Machine]) -> pressure.CpuUsage | None:
         for machine, output in zip(machines, outputs, strict=True)
         if (used := re.search(r"^usage_usec (\d+)$", output, re.MULTILINE))
     }
+    # Every output also has the counters of the whole host. Use the last one that is not empty, which is the newest.
     return pressure.usage(next(filter(None, reversed(outputs))), cpu_seconds_by_node) if cpu_seconds_by_node else None
 
 

@@ -93,8 +93,8 @@ done
 def rollback_script(name: str) -> str:
     """Return the script that lets the frozen processes continue, and fails if one of them stays stopped.
 
-    Higher PIDs come first, so that a parent does not find its children stopped. PIDs wrap around, so one may do so
-    anyway, and stop itself. It then gets the signal again.
+    A parent such as `su` stops itself when it finds its child stopped, so higher PIDs, which are usually the children,
+    get SIGCONT first. PIDs wrap around, so the signal is repeated for any process that is still stopped.
     """
     return f"""\
 {INSPECT_SCRIPT}recorded() {{

@@ -36,6 +36,7 @@ def inject_script(machine: Machine, netem: Netem) -> str:
     output = machine.check_output(
         f"{UPLINKS_SCRIPT}uplinks {machine.node.address} | sort -u; command -v nft; command -v tc; :"
     ).split()
+    # The output has the names of the interfaces, and the paths of the tools that were found.
     uplinks = [word for word in output if "/" not in word]
     remedies = {"nft": "install nftables", "tc": "install iproute2 (iproute-tc)"}
     for tool, remedy in remedies.items():
@@ -52,6 +53,7 @@ def inject_script(machine: Machine, netem: Netem) -> str:
     if netem.loss_percent:
         script.append(_loss_script(uplinks, netem.loss_percent))
     if qdisc := _qdisc_arguments(netem):
+        # Try the qdisc in a temporary network namespace, to see whether the kernel supports it.
         probe = machine.run(f"mtu=1500; unshare --net tc qdisc add dev lo root {qdisc}")
         if probe.returncode:
             raise ClusterError(
@@ -76,6 +78,8 @@ done"""
 
 def packet_counters(machine: Machine) -> Mapping[str, int]:
     """Return the impairment's packet counts by outcome, or an empty mapping without an impairment.
+
+    Random loss counts the packets that its rule saw ("met") and dropped ("lost"). The other counts come from tc.
 
     Raises:
         ClusterError: The node cannot be reached.
@@ -122,6 +126,10 @@ def _qdisc_arguments(netem: Netem) -> str:
 
 
 def _loss_script(uplinks: list[str], percent: float) -> str:
+    """Return the script that randomly drops `percent` of the packets on the uplinks, in each direction.
+
+    The counter `met` counts all packets on the uplinks, and `lost` counts the dropped ones.
+    """
     devices = ", ".join(f'"{uplink}"' for uplink in uplinks)
     sampled = f"numgen random mod 10000 < {round(percent * 100)}"
     content = "  counter met { }\n  counter lost { }\n"

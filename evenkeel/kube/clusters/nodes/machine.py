@@ -69,7 +69,7 @@ class Machine:
         )
 
     def exec(self, argv: Sequence[str], timeout_s: float, stdin: str | None) -> CommandResult:
-        """Run one command, with `stdin` as its standard input."""
+        """Run one command, with `stdin` as its standard input. If it mentions etcd, etcdctl is put on PATH first."""
         command = " ".join(map(shlex.quote, argv))
         etcd_setup = _FIND_ETCD_TOOLS % "etcdctl" if "etcd" in command else ""
         pipe = "" if stdin is None else f"printf %s {shlex.quote(stdin)} | "

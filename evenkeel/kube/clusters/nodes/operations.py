@@ -66,7 +66,11 @@ def missing_capability_reason(
 
 
 class NodeOperations(Cluster):
-    """A cluster whose nodes are accessed through a shell and a power switch, both detected on first use."""
+    """A cluster whose nodes are accessed through a shell and a power switch, both detected on first use.
+
+    The first operation on a node *records* which machine has that name, so that a rollback still addresses the same
+    machine. The node *has left* if its Node object was deleted since then, or now belongs to another machine.
+    """
 
     def __init__(self) -> None:
         self._settings = Nodes()
@@ -91,6 +95,7 @@ class NodeOperations(Cluster):
         self._cached_access = None
 
     def restore_reference(self, reference: Mapping[str, str]) -> None:
+        """Restore the nodes and the node access settings (under the key `reached`) that `reference` saved."""
         if nodes := reference.get("nodes"):
             self._nodes = msgspec.json.decode(nodes, type=list[Node])
             self._recorded = {node.name: node for node in self._nodes}
@@ -141,7 +146,7 @@ class NodeOperations(Cluster):
         return sorted(node.name for node in self._nodes if node.role == CONTROL_PLANE)
 
     def is_off(self, node: str) -> bool:
-        """Return whether the node is off, querying the power switch for this node only."""
+        """Return whether the node is off or has left the cluster for good. Only this node's power is queried."""
         not_ready = self._not_ready_nodes()
         switch = self._access().switch
         if self._has_left(node):
@@ -177,6 +182,7 @@ class NodeOperations(Cluster):
             shell.check_access(self._nodes[0], read_only=read_only)
 
     def connect_nodes(self, nodes: Sequence[str]) -> None:
+        """Record the machines of these nodes, and open their shells now so that later operations start at once."""
         shell = self._access().shell
         self._recorded.update({node.name: node for node in self._nodes if node.name in nodes})
         if shell is None:  # the nodes have only a power switch
@@ -221,6 +227,10 @@ class NodeOperations(Cluster):
         self._roll_back(self._machine(node), fault, rollback_script)
 
     def renew_timers(self, node: str) -> None:
+        """Restart the timeouts of the rollback timers that this object has started on the node.
+
+        If the node's shell needs the network and fails, another node sends it a renewal packet instead.
+        """
         if node not in self._timers:
             return
         machine = self._machine(node)
@@ -235,6 +245,7 @@ class NodeOperations(Cluster):
         return processes.kill(self._machine(node), process, signal)
 
     def stop_service(self, node: str, service: str) -> None:
+        """Stop the kubelet or the container runtime, after starting a timer on the node that would start it again."""
         machine = self._machine(node)
         services.require(machine, service)
         stop_script = services.script("stop", service)
@@ -260,6 +271,7 @@ class NodeOperations(Cluster):
         return not self._drop_counters(self._machine(node), LINK_DOWN_TIMER_NAME)
 
     def isolate(self, nodes: Sequence[str], direction: Direction = Direction.BOTH) -> None:
+        """End any earlier isolation, and cut these nodes off from everything except each other's addresses and pods."""
         if self._isolated:
             self.rejoin()
         pod_cidrs = {node.name: node.spec.pod_cidr for node in self._list_nodes()}
@@ -275,6 +287,7 @@ class NodeOperations(Cluster):
         )
 
     def rejoin(self) -> None:
+        """Remove the isolation rules from every node that may have them, even if another process added them."""
         machines = [Machine(node, self._shell()) for node in self._shell().accessed_nodes(self._known_nodes())]
         self._run_concurrently(
             machines,
@@ -427,7 +440,11 @@ class NodeOperations(Cluster):
         self._run_on_neighbour(target, timer.wakeup_script(target))
 
     def _drop_counters(self, machine: Machine, fault: str) -> list[int]:
-        """Return the counters of an isolated node. One whose shell is isolated too counts 1 if a probe times out."""
+        """Return the number of packets that each isolation rule has dropped, or an empty list without an isolation.
+
+        A shell that needs the network can't read the counters of an isolated node. Another node then tries to connect
+        to it, and a timeout counts as one dropped packet.
+        """
         if machine.shell.needs_network:
             return [1] if self._probe_times_out(machine) else []
         return partition.drop_counters(machine, fault)

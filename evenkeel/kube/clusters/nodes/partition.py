@@ -34,6 +34,7 @@ def inject_script(machine: Machine, name: str, allowed_addresses: Sequence[str],
         "for tool in nft iptables; do if command -v $tool > /dev/null; then echo $tool; break; fi; done\n"
         f"uplinks {machine.node.address} | sort -u"
     ).split()
+    # The first word is the packet filter that was found, and the other words are the uplinks.
     if not output or output[0] not in _SCRIPT_BUILDERS:
         raise ClusterError(
             f"node {machine.name} has neither nft nor iptables, so packets can't be dropped there: install nftables"
@@ -106,6 +107,7 @@ def nft_table_script(name: str, content: str) -> str:
 
 
 def _iptables_script(name: str, uplinks: Sequence[str], allowed_addresses: Sequence[str], direction: Direction) -> str:
+    """Return the script that isolates the node with iptables, replacing earlier rules of this name. It is IPv4 only."""
     rules = []
     hooks = ((Direction.IN, "PREROUTING", "-i", "-s"), (Direction.OUT, "POSTROUTING", "-o", "-d"))
     for packet_direction, hook, interface_match, address_match in hooks:

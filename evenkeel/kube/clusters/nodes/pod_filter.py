@@ -5,6 +5,9 @@ nor the mode of kube-proxy. They need no conntrack, so they also hit established
 NAT rules, so they hit what a mesh sidecar sends, and the sidecar's timeouts and retries take part.
 
 A `tag` names the table of one fault, so that several faults can filter the same pod.
+
+A pod's destinations come in numbered *groups*. For group N, the chain `groupN` gets the packets that the pod sends to
+the group, and the counter `hitN` counts the affected packets. The TCP flag PSH identifies packets that carry data.
 """
 
 from __future__ import annotations
@@ -98,11 +101,12 @@ def block_script(pods: Mapping[str, Groups], tag: str) -> str:
         chains = "".join(
             _chain(f"group{number}", [*_counting_rules(number), "meta l4proto tcp drop"]) for number in groups
         )
+        # Incoming data counts as a hit too, because a client that watches a stream may never send anything.
         responses = [
             f"{match} {action}"
             for number in groups
             for match in _matches(number, "s")
-            for action in (f"tcp flags & psh != 0 counter name hit{number}", "drop")  # a watch only receives
+            for action in (f"tcp flags & psh != 0 counter name hit{number}", "drop")
         ]
         chains += nft_chain("responses", "input priority -10", ['iifname "lo" accept', *responses])
         scripts[uid] = _table_script(groups, chains, tag)
@@ -113,6 +117,7 @@ def delay_script(pods: Mapping[str, Groups], tag: str) -> str:
     """Return the script that holds back, for at least `HOLD_MS`, the TCP data that these pods send to destinations.
 
     The rules drop a segment for that long, and TCP sends it again. This needs no netem, which many kernels lack.
+    A new segment enters two sets: `held` drops it until the entry expires, and `seen` keeps it from being held again.
     """
     segment = "tcp sport . tcp sequence"
     sets = "".join(
@@ -123,8 +128,11 @@ def delay_script(pods: Mapping[str, Groups], tag: str) -> str:
     for uid, groups in pods.items():
         chains = sets
         for number in groups:
-            first = f"add @seen {{ {segment} }} add @held {{ {segment} }} counter name hit{number}"
-            rules = [f"tcp flags & psh != 0 {segment} != @seen {first}", f"tcp flags & psh != 0 {segment} @held drop"]
+            hold_new_segment = f"add @seen {{ {segment} }} add @held {{ {segment} }} counter name hit{number}"
+            rules = [
+                f"tcp flags & psh != 0 {segment} != @seen {hold_new_segment}",
+                f"tcp flags & psh != 0 {segment} @held drop",
+            ]
             chains += _chain(f"group{number}", rules)
         scripts[uid] = _table_script(groups, chains, tag)
     return _in_pods(scripts, required=True)
@@ -137,12 +145,13 @@ def response_loss_script(pods: Mapping[str, Groups], tag: str) -> str:
     response carries the acknowledgement of its request. The pod then retransmits instead of sending keep-alives, so
     only a timeout, such as TCP_USER_TIMEOUT, detects the loss soon.
     """
+    # The only element of `losing` expires after `LOSS_S`, which ends the loss. `dead_*` hold the dead connections.
     sets = f"  set losing {{ type inet_proto; flags timeout; elements = {{ tcp timeout {LOSS_S}s }}; }}\n"
     for version, family in _FAMILIES.items():
         key = f"ipv{version}_addr . inet_service . inet_service"
         sets += f"  set dead_{family} {{ type {key}; flags dynamic; size 65535; }}\n"
     inbound = {family: f"{family} saddr . tcp sport . tcp dport" for family in _FAMILIES.values()}
-    # A new connection may get the port of a dead one that the pod has closed.
+    # A new connection may reuse the port of a dead one, so its SYN removes that entry from the dead set.
     revivals = [
         f"tcp flags & syn != 0 delete @dead_{family} {{ {family} daddr . tcp dport . tcp sport }}" for family in inbound
     ]
@@ -153,7 +162,7 @@ def response_loss_script(pods: Mapping[str, Groups], tag: str) -> str:
             f"{match} meta l4proto @losing {has_data} add @dead_{family} {{ {key} }} counter name hit{number} drop"
             for number in groups
             for match, (family, key) in zip(_matches(number, "s"), inbound.items(), strict=True)
-            # Only the last segment of a long response has the flag.
+            # Only the last segment of a long response has PSH, so the others are recognized by their length.
             for has_data in ("tcp flags & psh != 0", f"meta length > {_MAX_HEADER_BYTES}")
         ]
         chains = sets + "".join(_chain(f"group{number}", revivals) for number in groups)
@@ -162,9 +171,10 @@ def response_loss_script(pods: Mapping[str, Groups], tag: str) -> str:
 
 
 def reset_script(pods: Mapping[str, Groups], tag: str) -> str:
-    """Return the script that turns a block into a refusal, and resets the pods' connections to their destinations.
+    """Return the script that makes the rules of `block_script` reject TCP packets instead of dropping them.
 
-    `ss --kill` needs CONFIG_INET_DIAG_DESTROY. Without it, only a connection that sends something is reset.
+    It also closes the pods' connections to their destinations with `ss --kill`, which needs CONFIG_INET_DIAG_DESTROY.
+    Without that, a connection is reset only when it sends something.
     """
     scripts = {}
     for uid, groups in pods.items():
@@ -239,7 +249,10 @@ def rollback_script(uids: Iterable[str], tag: str) -> str:
 
 
 def _removal_script(uids: Iterable[str], table: str) -> str:
-    """A pod's namespace can outlive all its processes, so the namespaces that the runtime keeps are searched too."""
+    """Return the script that resets the dead connections in `table`, and deletes the table from these pods.
+
+    A network namespace can outlive its processes. If a pod has none left, all namespaces in /run/netns are searched.
+    """
     return f"""\
 {_FIND_NAMESPACE}{_RESET_DEAD}status=0
 for path in $(for uid in {" ".join(map(checked_uid, uids))}; do pod_namespace $uid || ls -d /run/netns/*; done 2>&-); do
@@ -331,7 +344,10 @@ def _table_script(groups: Groups, chains: str, tag: str) -> str:
 
 
 def _responder_log(groups: Groups) -> str:
-    """Return the sets and the chain that record who accepts a connection, or sends from one of the groups' ports."""
+    """Return the sets and the chain that record which servers still get packets through to the pod.
+
+    A server is recorded if it accepts a TCP connection, or sends from one of the groups' ports.
+    """
     ports = ", ".join(sorted({str(destination.port) for group in groups.values() for destination in group}))
     sets = ""
     rules = ['iifname "lo" accept', "tcp flags & rst != 0 accept"]

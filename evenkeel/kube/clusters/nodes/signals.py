@@ -156,8 +156,9 @@ def with_ancestors(process: Process | None, processes: Sequence[Process]) -> Ite
 def largest_descendant(processes: Sequence[Process]) -> Process | None:
     """Return the main process's childless descendant with the most resident memory.
 
-    Behind an init or a shell, the largest one of all may be the server, whose death only restarts the container. A
-    command that is executed in the container is no descendant, because its parent is the runtime.
+    The aim is to find a worker. A process with children may be the server under an init or a shell, and killing that
+    would only restart the container. `processes[0]` is the main process. A command from `kubectl exec` is not its
+    descendant, because its parent is the runtime.
     """
     parents = {process.parent for process in processes}
     childless = [process for process in processes[1:] if process.pid not in parents]

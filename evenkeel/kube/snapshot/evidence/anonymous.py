@@ -33,7 +33,7 @@ def collect(client: Client) -> dict[str, Any]:
     Raises:
         Unreadable: There is no response, or a proxy could add its own credentials.
     """
-    if client.proxied and client.host.startswith("http:"):  # a proxy can add nothing to TLS
+    if client.proxied and client.host.startswith("http:"):  # a proxy can't add credentials to an HTTPS request
         raise Unreadable(
             "can't test anonymous access: the API is reached through a proxy, "
             "which may add credentials of its own; connect over HTTPS"

@@ -64,6 +64,10 @@ def _dns_port(service: Service, pod: Pod) -> int:
 
 
 def _probe_pod(client: Client, pod: Pod, port: int, name: str) -> dict[str, Any]:
+    """Resolve `name` several times on one DNS pod, and return every latency and the last answer.
+
+    A timeout is recorded as `error`. Any other failure to query the pod is recorded as `refused`.
+    """
     from dns.exception import DNSException  # imported late: most audits never query DNS
 
     result: dict[str, Any] = {"pod": pod.name, "seconds": [], "code": 0, "addresses": []}

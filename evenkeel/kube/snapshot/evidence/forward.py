@@ -87,6 +87,8 @@ def serving_certificate(client: Client, pod: Pod, port: int) -> bytes:
         try:
             secured = context.wrap_socket(stream)
             certificate = secured.getpeercert(binary_form=True)
+            # This request only makes the server close the connection. Closing it first would break the forwarder's
+            # thread.
             secured.sendall(b"GET /healthz HTTP/1.0\r\n\r\n")
             read_until_closed(secured)
         except (OSError, ValueError) as error:

@@ -169,6 +169,7 @@ def check_eviction(snapshot: Snapshot, budget: PodDisruptionBudget) -> EvictionC
 
 
 def _check_status(budget: PodDisruptionBudget) -> EvictionCheck | None:
+    """Return whether the budget's live status lets a drain proceed, or None if the status counts no pods."""
     status = budget.status
     if status is None or not status.expected_pods:
         return None
@@ -176,8 +177,10 @@ def _check_status(budget: PodDisruptionBudget) -> EvictionCheck | None:
         if condition.type == "DisruptionAllowed" and condition.reason == "SyncFailed":
             message = f"the controller can't compute it: {condition.message or condition.reason}"
             return EvictionCheck(message, "status.conditions[DisruptionAllowed]", condition.reason)
+    # If pods are unhealthy, they are why no eviction is allowed, and the budget is not blamed. The control APP-02
+    # reports such pods.
     if status.disruptions_allowed >= 1 or status.current_healthy < status.expected_pods:
-        return EvictionCheck()  # unhealthy pods use up the allowed disruptions, and APP-02 reports them
+        return EvictionCheck()
     message = f"{status.current_healthy} healthy, {status.desired_healthy} must stay: no pod may be evicted now"
     return EvictionCheck(message, "status.disruptionsAllowed", status.disruptions_allowed)
 

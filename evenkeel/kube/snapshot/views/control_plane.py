@@ -79,6 +79,7 @@ def component_of(pod: Pod) -> str:
 
 def _pods_by_component(snapshot: Snapshot) -> dict[str, list[Pod]]:
     pods: dict[str, list[Pod]] = defaultdict(list)
+    # Raise `Unreadable` if only one namespace was read, or if a dump lacks kube-system.
     if snapshot.namespace or not snapshot.has_namespace(NAMESPACE):
         snapshot.require_cluster()
     for pod in snapshot.list_objects(Pod):

@@ -40,7 +40,8 @@ def budget_candidates(budget: PodDisruptionBudget, index: LabelIndex[T]) -> Sequ
 def autoscalers(snapshot: Snapshot) -> dict[OwnerKey, HorizontalPodAutoscaler | ScaledObject]:
     """Return the autoscalers by their target. A KEDA ScaledObject replaces the HorizontalPodAutoscaler that it owns."""
     scalers: list[HorizontalPodAutoscaler | ScaledObject] = [*snapshot.list_objects(HorizontalPodAutoscaler)]
-    # A namespace's roles rarely cover KEDA. Each active ScaledObject owns an autoscaler, so their absence shows anyway.
+    # A user with rights in only one namespace can rarely list ScaledObjects, and `list_objects` would then raise. Each
+    # active ScaledObject owns a HorizontalPodAutoscaler, so if none has an owner, the ScaledObjects can be skipped.
     keda_unreadable = snapshot.namespace and ScaledObject in snapshot.unreadable
     if not keda_unreadable or any(scaler.controller for scaler in scalers):
         scalers += snapshot.list_objects(ScaledObject)

@@ -88,6 +88,7 @@ def node_data_path(workload: Workload, volume: Volume) -> str:
 
 
 def _is_copied_to_every_node(workload: Workload, volume: Volume, path: str) -> bool:
+    """Return whether the workload only reads the hostPath, and a DaemonSet writes it on all of the workload's nodes."""
     mounts = (mount for _, container in workload.spec.all_containers for mount in container.volume_mounts or ())
     if any(mount.name == volume.name and not mount.read_only for mount in mounts):
         return False
@@ -97,9 +98,9 @@ def _is_copied_to_every_node(workload: Workload, volume: Volume, path: str) -> b
             for writer, written in workload.snapshot.derive(_host_writers)
             if f"{path}/".startswith(f"{written}/")
         ]
-        # What any other workload writes there is only on the nodes on which its pods have run.
-        is_uniform = all(isinstance(writer.object, DaemonSet) for writer in writers)
-        return is_uniform and any(_runs_on_all_nodes_of(writer, workload) for writer in writers)
+        # A writer that is not a DaemonSet changes only the nodes on which its pods have run, so the nodes would differ.
+        only_daemon_sets_write = all(isinstance(writer.object, DaemonSet) for writer in writers)
+        return only_daemon_sets_write and any(_runs_on_all_nodes_of(writer, workload) for writer in writers)
     return False
 
 

@@ -27,10 +27,10 @@ KINDS_WITHOUT_PODS = frozenset({"ServiceMonitor", "PodMonitor", "PrometheusRule"
 
 
 def possible_owner(snapshot: Snapshot, namespace: str, name: str = "") -> str:
-    """Return `Kind name` of a custom resource that may create pods in the namespace, or the Service `name`.
+    """Return `Kind name` of a custom resource in the namespace whose operator may create pods, or an empty string.
 
-    Operators name what they create after the custom resource. The result is empty if there is none, and always for a
-    live cluster.
+    With `name`, the operator must also be likely to create the Service of that name: it contains the name of the custom
+    resource, or ends in `-operated` as the Prometheus operator's do. The result is always empty for a live cluster.
     """
     for custom in _custom_resources(snapshot, namespace):
         if not name or custom.name in name or name.endswith("-operated"):

@@ -59,7 +59,11 @@ def check_target_port(port: ServicePort, backends: Sequence[PodSpec]) -> tuple[b
 
 @cached_per_snapshot
 def serving_containers(workload: Workload) -> ContainersWithPaths:
-    """Return the containers of a workload that receive requests from outside their pod. APP-04 describes the rules."""
+    """Return the containers of a workload that receive requests from outside their pod.
+
+    Those are the containers that its Services target. Without a Service, they are the containers that declare a port,
+    but only in a workload that has replicas.
+    """
     if workload.services:
         return containers_behind(workload, [port for service in workload.services for port in service.spec.ports or ()])
     return [entry for entry in _own_containers(workload) if entry[1].ports] if workload.replicated else []

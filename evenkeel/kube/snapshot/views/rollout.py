@@ -69,7 +69,7 @@ def find_budget_violation(
     for count in _possible_replica_counts(workload):
         bounds = rollout_bounds(workload, count)
         if bounds is None or bounds.problem:
-            return None  # APP-09 reports this
+            return None  # the kind is not supported, or the control APP-09 already reports the update's problem
         required = desired_healthy(budget, other_pods + count)
         remaining = other_pods + count - bounds.unavailable
         if remaining < required < other_pods + count:  # APP-13 reports a budget that allows no eviction
@@ -95,6 +95,7 @@ def _never_exceeds(workload: Workload, budget: PodDisruptionBudget) -> bool:
 
 
 def _possible_replica_counts(workload: Workload) -> Iterator[int]:
+    """Yield the replica counts from the minimum to the maximum. Of a long range, yield only the start and the end."""
     fewest = workload.effective_replicas
     scaler = workload.autoscaler
     most = max(fewest, workload.replicas, scaler.max_replicas if scaler is not None else 0)
@@ -157,7 +158,7 @@ def statefulset_bounds(stateful_set: StatefulSet, replicas: int) -> RolloutBound
     if strategy.type != "RollingUpdate":
         manual_update = f"update strategy {strategy.type} replaces no pod by itself"
         problem = f"{manual_update}: pods keep the old version until someone deletes them; keep it if the order matters"
-        # an operator deletes them in its own order
+        # This is no problem if an operator owns the StatefulSet, because it deletes the pods in its own order.
         return RolloutBounds(
             replicas, 0, 0, "" if stateful_set.controller else problem, "spec.updateStrategy.type", strategy.type
         )

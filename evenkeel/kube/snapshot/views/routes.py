@@ -21,8 +21,8 @@ ANNOTATION_BACKEND_PORT = "use-annotation"  # the port of a backend that the AWS
 class RouteTarget:
     """A route's reference to a Service, as (namespace, name). `port` is a number, a name, or None if not given.
 
-    `host` and `url_path` say which requests it gets. A mirror `carries_requests` of no client, nor does a backend that
-    `has_zero_weight`, unless its rule has nowhere else to send them.
+    `host` and `url_path` say which requests it gets. `carries_requests` is false for a mirror, and for a backend with
+    weight 0 unless its rule has nowhere else to send the requests.
     """
 
     route: Object
@@ -40,9 +40,10 @@ class RouteTarget:
         return "" if is_redacted(self.host) else self.host
 
     def identify(self, value: object) -> str:
-        """Return what tells a broken `value` of this route from that of another in the same position of the list.
+        """Return a text that identifies a finding about `value`: the host, a hash of the URL path, and the value.
 
-        What a saved snapshot has redacted is left out, because it differs in each one.
+        The field path is not enough, because another backend may later take the same position in the list. A host or
+        path that a saved snapshot has redacted is left out, because its replacement differs in each snapshot.
         """
         is_known = self.url_path and not is_redacted(self.url_path)
         digest = sha256(self.url_path.encode(errors="replace")).hexdigest()[:8] if is_known else ""

@@ -55,7 +55,7 @@ class Services(View):
         for endpoint_slice in self.slices(service):
             for endpoint in endpoint_slice.endpoints or ():
                 ready = endpoint.conditions.ready is not False
-                if service.spec.publish_not_ready_addresses:  # then `ready` is always true, and `serving` tells
+                if service.spec.publish_not_ready_addresses:  # `ready` is then always true, so use `serving` instead
                     ready = endpoint.conditions.serving is not False and endpoint.conditions.terminating is not True
                 if ready and endpoint.addresses:
                     yield endpoint_slice.address_type, endpoint.addresses[0], endpoint
@@ -97,7 +97,11 @@ def pods_behind(snapshot: Snapshot, service: Service) -> list[Pod]:
 
 
 def workloads_behind(snapshot: Snapshot, service: Service) -> list[Workload]:
-    """Return `Services.workloads`. Call it through `Snapshot.derive`."""
+    """Return the workloads whose pods the Service selects. Call it through `Snapshot.derive`.
+
+    Labels that controllers add to pods are ignored, because pod templates lack them. A selector for one pod's name
+    matches only the StatefulSet that the pod is named after.
+    """
     selector = service.spec.selector or {}
     if not selector or service.spec.type == "ExternalName":
         return []

@@ -53,7 +53,10 @@ class ShutdownConfig:
 
 
 def sigterm_delay_s(workload: Workload, profile: Profile) -> float | None:
-    """Return the seconds for which the workload serves after SIGTERM by the policy or by its Corefile, or None.
+    """Return the seconds for which the workload keeps serving after SIGTERM, or None if that is not known.
+
+    A delay that the policy declares for the workload or its Services (`profile.behavior`) comes first. Otherwise, for
+    CoreDNS, it is the longest `lameduck` duration in its Corefile.
 
     Source: CoreDNS documentation, the plugin "health".
     """
@@ -77,7 +80,8 @@ def _may_be_coredns(container: Container) -> bool:
 def shutdown_config(container: Container, known_delay_s: float | None = None) -> ShutdownConfig:
     """Return the shutdown timing given by a container's preStop hook, flags and environment variables.
 
-    `known_delay_s` is the result of `sigterm_delay_s`. It takes precedence over the flags and variables.
+    A hook that is likely to fail at once counts as absent. `known_delay_s` is the delay after SIGTERM according to the
+    policy or a Corefile (see `sigterm_delay_s`). It takes precedence over the flags and variables.
     """
     handler = container.lifecycle.pre_stop if container.lifecycle is not None else None
     if handler is not None and hook_problem(container):
@@ -168,7 +172,10 @@ def _is_shutdown_setting(name: str) -> bool:
 
 
 def parse_seconds(value: str) -> float | None:
-    """Return the seconds in the value of a setting, or None if it is disabled or not a duration."""
+    """Return the seconds in the value of a setting, or None if it is disabled or not a duration.
+
+    A duration of 0 means disabled. A value that only switches the setting on, such as `true`, gives 0 seconds.
+    """
     if value.lower() in ("graceful", "true"):  # such as SERVER_SHUTDOWN=graceful
         return 0.0
     match = _DURATION.fullmatch(value)

@@ -33,7 +33,11 @@ def image_name(image: str) -> str:
 
 
 def program_name(container: Container) -> str:
-    """Return the name of the container's image, or that of the client or the ZooKeeper that it runs from there."""
+    """Return the name of the program that the container runs, which is usually the short name of its image.
+
+    There are two exceptions. A container that runs only a client from a server's image, such as `redis-cli`, gets the
+    client's name. A Kafka image that starts ZooKeeper gets `zookeeper`.
+    """
     if client := _client_name(container):
         return client
     name = image_name(container.image)

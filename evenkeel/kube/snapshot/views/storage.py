@@ -89,6 +89,7 @@ def node_local_backing(snapshot: Snapshot, claim: PersistentVolumeClaim) -> str:
     storage_class = storage_class_of(snapshot, claim)
     if storage_class is None or not is_node_local(snapshot, storage_class):
         return ""
+    # A class of volumes that were created by hand may mix local and network volumes, so the bound one decides.
     if storage_class.provisioner == NO_PROVISIONER and volume is not None and volume.spec.is_reachable_from_any_node:
         return ""
     return storage_class.provisioner
@@ -116,7 +117,10 @@ class ClaimUse(NamedTuple):
 
 
 def claim_uses(workloads: Iterable[Workload]) -> Iterator[ClaimUse]:
-    """Yield the claims that the workloads use. References to missing claims are skipped."""
+    """Yield the claims that the workloads use. References to missing claims are skipped.
+
+    A StatefulSet's claim template is represented by the claim of its pod 0, or by itself if that claim is absent.
+    """
     for workload in workloads:
         snapshot = workload.snapshot
         namespace = workload.namespace

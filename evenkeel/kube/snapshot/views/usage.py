@@ -18,7 +18,7 @@ from evenkeel.kube.snapshot.views import indexes
 def cpu_usage(snapshot: Snapshot) -> dict[str, dict[UsageSource, Usage]]:
     """Return the usage that each source shows, by the workload's reference. Call it through `Snapshot.derive`.
 
-    Recorded usage replaces what the objects show.
+    An entry of `snapshot.recorded_usage` replaces what the objects show for the same workload and source.
 
     Raises:
         Unreadable: There is usage, but the pods or their owners could not be read.
@@ -125,7 +125,7 @@ def _from_metrics_api(snapshot: Snapshot) -> Iterator[Usage]:
 
 
 def _from_autoscalers(snapshot: Snapshot) -> Iterator[Usage]:
-    """Yield the usage that autoscalers report, which is the average of the Ready pods.
+    """Yield the CPU usage of each autoscaled workload: the average that its autoscaler reports, times the Ready pods.
 
     Source: Kubernetes documentation, "Horizontal Pod Autoscaling".
     """

@@ -96,7 +96,10 @@ class Workload:
 
     @property
     def custom_scaler(self) -> custom_scalers.CustomScaler | None:
-        """The custom resource that scales this workload. Beside an `autoscaler`, it counts only with a minimum."""
+        """The custom resource of an unregistered kind that scales this workload, or None.
+
+        One that states no minimum of replicas counts only in manifests, and only if no `autoscaler` is active.
+        """
         scaler = self.snapshot.derive(custom_scalers.by_target).get((self.namespace, self.kind, self.name))
         if scaler is None or not self.replicated:
             return None
@@ -112,7 +115,11 @@ class Workload:
 
     @property
     def _active_autoscaler(self) -> HorizontalPodAutoscaler | ScaledObject | None:
-        """The autoscaler, if it controls the replicas. Only KEDA scales a workload up from zero."""
+        """The autoscaler, or None if it does not control the replicas now.
+
+        A HorizontalPodAutoscaler is inactive while `spec.replicas` is 0. A KEDA ScaledObject is inactive only if it is
+        paused without a fixed number of replicas.
+        """
         scaler = self.autoscaler
         if isinstance(scaler, ScaledObject) and scaler.is_paused and scaler.paused_replicas is None:
             return None
@@ -123,7 +130,8 @@ class Workload:
     def effective_replicas(self) -> int:
         """The minimum number of replicas: the active autoscaler's minimum, or else `spec.replicas`.
 
-        With a `replicas_doubt` it is only a placeholder, of at least 1.
+        A custom resource that scales the workload takes precedence. If it states no minimum, the real number is unknown
+        (see `replicas_doubt`), and the result is a placeholder of at least 1.
         """
         if (custom := self.custom_scaler) is not None:
             return custom.minimum or max(1, self.replicas)
@@ -235,6 +243,9 @@ class Workloads(View):
 def is_hook(obj: Object) -> bool:
     """Return whether the object is a Helm or Argo CD hook or test that does not keep running after an installation.
 
+    A hook that is a Pod or a Job always qualifies. Any other kind qualifies if it is deleted after it succeeds, or if
+    no installation, upgrade or sync creates it.
+
     Source: Helm documentation, "Chart Hooks"; Argo CD documentation, "Resource Hooks".
     """
     annotations = obj.annotations
@@ -264,7 +275,10 @@ def _owned_by_knative(workload: Workload) -> bool:
 
 
 def all_workloads(snapshot: Snapshot) -> list[Workload]:
-    """Return all top-level workloads, which excludes ReplicaSets and Jobs that have a controller."""
+    """Return all top-level workloads, which excludes ReplicaSets and Jobs that have a controller.
+
+    In manifests, Helm and Argo CD hooks that do not keep running are excluded too, unless they are Jobs.
+    """
     objects: list[WorkloadObject] = []
     for model in (Deployment, StatefulSet, DaemonSet, CronJob):
         objects.extend(snapshot.list_objects(model))

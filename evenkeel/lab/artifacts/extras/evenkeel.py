@@ -44,9 +44,10 @@ def install_into(packages: Path) -> None:
         distribution = metadata.distribution(DISTRIBUTION)
         folder = packages / f"{DISTRIBUTION.replace('-', '_')}-{distribution.version}.dist-info"
         folder.mkdir(exist_ok=True)
-        # `pip install .` leaves an egg-info directory in the checkout, which is then found first.
+        # The metadata is named PKG-INFO if it comes from the egg-info directory that `pip install .` leaves behind.
         (folder / "METADATA").write_text(distribution.read_text("METADATA") or distribution.read_text("PKG-INFO") or "")
-        (folder / "entry_points.txt").write_text(distribution.read_text("entry_points.txt") or "")  # they add the lab
+        # The entry points register the lab's provider and commands.
+        (folder / "entry_points.txt").write_text(distribution.read_text("entry_points.txt") or "")
 
 
 _PROGRAM = ("evenkeel", "from evenkeel.cli.main import main\n\nmain()\n")

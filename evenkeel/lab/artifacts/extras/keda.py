@@ -38,6 +38,7 @@ def _manifests_path() -> Path:
 
 
 def _render_manifests(recipe: Recipe, artifacts: Artifacts, progress: Progress) -> Recipe:
+    """Render KEDA's manifests into the cache as a side effect of building its image. The recipe is not changed."""
     source = gotools.toolchain(progress).source(PRODUCT, _MODULE) / "config" / "minimal"
     render = [str(artifacts.binaries / "kubectl"), "kustomize", str(source)]
     _manifests_path().write_text(run_tool("KEDA's manifests can't be rendered", render))

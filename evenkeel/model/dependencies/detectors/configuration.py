@@ -1,4 +1,7 @@
-"""Infers that a workload needs the Services whose addresses are in its variables, arguments and ConfigMaps."""
+"""Infers that a workload needs the Services whose addresses are in its variables, arguments and ConfigMaps.
+
+A gap is a note in the dependency graph that says why dependencies may be missing.
+"""
 
 from __future__ import annotations
 
@@ -113,7 +116,11 @@ def _shared_config_maps(
 
 
 def _is_peer_without_data(inventory: Inventory, member: Component, service: Service) -> bool:
-    """Return whether a member of a data store names a router or ingest node of the same product, as seed lists do."""
+    """Return whether `member` has its own volumes, and the Service leads only to pods of its product that have none.
+
+    Some data stores list their routers or ingest nodes among their peers, but keep working without them, so such an
+    address is no dependency. A Service whose name suggests a coordinator, such as a master, is not treated that way.
+    """
     if not _has_own_volumes(member) or not COORDINATOR_WORDS.isdisjoint(addresses.key_words(service.name)):
         return False
     product = _main_image(member)
@@ -213,7 +220,7 @@ def _addresses(inventory: Inventory, component: Component, search: TextSearch) -
     """
     dns_config = component.spec.dns_config
     domains = (dns_config.searches or [])[:MAX_SEARCH_DOMAINS] if dns_config is not None else []
-    annotations = annotation_settings(component)  # they are read once, with the first container
+    annotations = annotation_settings(component)  # an iterator, so only the first container gets them
     for container in (*(component.spec.containers or ()), *(component.spec.init_containers or ())):
         if search.is_exhausted:
             yield Gap(TOO_LARGE, component.reference)
@@ -321,7 +328,8 @@ def _edge(
     )
     evidence = f"{component.reference}: {setting.field} names {name}{port}"
     if soft_reason:
-        # An init container that gets all variables of a ConfigMap probably uses few of them.
+        # `at_start` means that new pods start only while the target is up. That is not assumed for an init container
+        # that gets all variables of a ConfigMap, because it probably uses few of them.
         at_start = soft_reason == INIT_CONTAINER and bool(setting.file or not setting.config_map)
         evidence = f"{evidence} ({soft_reason})"
         edge = Edge(component.reference, target, Strength.SOFT, evidence, target_labels=labels, at_start=at_start)

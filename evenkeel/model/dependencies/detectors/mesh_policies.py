@@ -26,6 +26,7 @@ def detect(inventory: Inventory) -> Iterator[Detection]:
 
 
 def _sidecar_edges(inventory: Inventory) -> Iterator[Edge]:
+    """Yield an edge from each workload that a Sidecar selects to each Service among the Sidecar's egress hosts."""
     for sidecar in inventory.snapshot.list_objects(Sidecar):
         labels = {key: str(value) for key, value in mapping(sidecar.spec, "workloadSelector.labels").items()}
         clients = inventory.with_labels(sidecar.namespace, labels) if labels else []
@@ -40,6 +41,10 @@ def _sidecar_edges(inventory: Inventory) -> Iterator[Edge]:
 
 
 def _authorization_edges(inventory: Inventory) -> Iterator[Edge]:
+    """Yield an edge from the workloads of each service account that a policy allows to the Services that it protects.
+
+    The account `default`, and any that many workloads share, is skipped because it identifies no particular caller.
+    """
     policies = [
         policy for policy in inventory.snapshot.list_objects(AuthorizationPolicy) if policy.typed_spec.action == "ALLOW"
     ]
@@ -93,6 +98,7 @@ def _allowed_accounts(policy: AuthorizationPolicy) -> Iterator[tuple[str, str]]:
 
 
 def _edges(clients: list[Component], service: Service, evidence: str) -> Iterator[Edge]:
+    """Yield an edge from each client to the Service, except from the Service's own pods and from Istio's gateways."""
     for client in clients:
         images = [container.image for container in client.spec.containers or ()]
         if not client.is_behind(service) and not all(image_name(image) in GATEWAY_IMAGES for image in images):

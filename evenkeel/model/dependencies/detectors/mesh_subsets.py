@@ -17,7 +17,10 @@ from evenkeel.model.dependencies.route_backends import istio_destinations
 
 
 def detect(inventory: Inventory) -> Iterator[Detection]:
-    """Yield an edge from each Service to each routed subset. It is hard if that subset gets all of the requests."""
+    """Yield an edge from a Service to itself for each subset that a VirtualService routes to, with its pod labels.
+
+    Such an edge says that the Service needs those particular pods. It is hard if the route uses no other subset.
+    """
     labels_by_subset = _subset_labels(inventory)
     for route in inventory.snapshot.list_objects(VirtualService) if labels_by_subset else ():
         external_only = MESH_GATEWAY not in (route.typed_spec.gateways or [MESH_GATEWAY])

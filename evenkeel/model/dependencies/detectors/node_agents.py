@@ -33,6 +33,7 @@ def detect(inventory: Inventory) -> Iterator[Detection]:
 
 
 def _host_ports(component: Component) -> Iterator[int]:
+    """Yield the ports that a DaemonSet opens on its nodes, and nothing for another kind of workload."""
     for container in component.spec.containers or () if isinstance(component.object, DaemonSet) else ():
         for port in container.ports or ():
             if port.host_port or component.spec.host_network:

@@ -49,7 +49,7 @@ def _egress_rules(inventory: Inventory) -> tuple[Mapping[str, Sequence[range]], 
     """
     port_ranges: dict[str, list[range]] = defaultdict(list)
     networks: dict[str, dict[str, IPv4Network | IPv6Network]] = defaultdict(dict)
-    # Policies that could not be read hide no dependency, so they are not listed, which would make them a gap.
+    # `list_objects` would report unreadable NetworkPolicies as a gap in the graph, although they hide no dependency.
     for policy in inventory.snapshot.objects.get(NetworkPolicy, ()):
         if isinstance(policy, NetworkPolicy) and "Egress" in policy.spec.directions:
             ports = (port for rule in policy.spec.egress or () for port in rule.ports or ())
@@ -142,7 +142,12 @@ def _is_called(component: Component, words: Sequence[str]) -> bool:
 
 
 def _is_outside(inventory: Inventory, namespace: str, host: str) -> bool:
-    """A name such as `db.prod` or `db-0.db.prod` may be that of a Service that the input lacks."""
+    """Return whether the host is outside the cluster. For an ExternalName Service, its target is judged.
+
+    An IP address counts unless it is a Service's, a loopback address or unspecified. A name must have a common public
+    suffix or at least three labels. Names such as `db.prod` and `db-0.db.prod` don't count, because they may belong to
+    a Service that the input lacks.
+    """
     if service := inventory.services.resolve(host, namespace):
         if service.spec.type != "ExternalName" or inventory.services.follow_aliases(service):
             return False

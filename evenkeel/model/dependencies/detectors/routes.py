@@ -39,7 +39,11 @@ class Attachment(NamedTuple):
 
 
 def detect(inventory: Inventory) -> Iterator[Detection]:
-    """Yield the entry points, and an edge from each route's backends to the proxies that serve the route."""
+    """Yield the entry points, and an edge from each route's backends to the proxies that serve the route.
+
+    An entry point is a Service that clients outside the cluster reach, directly or through a route. If a cluster has no
+    known proxy for a route, a gap is yielded, with a dependency of each backend on the proxy that was not found.
+    """
     for service in inventory.services.by_key.values():
         if is_exposed(service):
             yield EntryPoint(service.reference)

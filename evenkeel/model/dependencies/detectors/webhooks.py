@@ -18,7 +18,11 @@ MAX_WORKLOADS_PER_WEBHOOK = 100
 
 
 def detect(inventory: Inventory) -> Iterator[Detection]:
-    """Yield a soft edge from each workload to the Service of each webhook that fails closed on its pods."""
+    """Yield a soft edge from each workload to the Service of each webhook that fails closed on its pods.
+
+    A webhook that intercepts more than `MAX_WORKLOADS_PER_WEBHOOK` workloads gets no edges, because they would hide all
+    others.
+    """
     snapshot = inventory.snapshot
     by_namespace: dict[str, list[Component]] = defaultdict(list)
     for component in inventory.components:

@@ -61,14 +61,16 @@ def detect(inventory: Inventory, samples: ConnectionSamples) -> Iterator[Edge | 
 
 
 def unobserved(inventory: Inventory, samples: ConnectionSamples) -> set[str]:
-    """Return the references of the workloads none of whose pods is on a node where its calls would have been seen.
+    """Return the references of the workloads whose calls the samples could not have shown.
 
-    An eBPF data plane, such as Cilium's, leaves at most the traffic that goes out of the cluster in the table. Other
-    plugins also leave the requests of the probe pods there, even if the application calls nothing.
+    These are the workloads whose pods are all on nodes with an unreadable table. If the network plugin bypasses
+    connection tracking inside the cluster, as Cilium does, they are all workloads with running pods. That is assumed if
+    no flow leads from a pod to a Service or another pod. With other plugins, the requests of Evenkeel's probe pods
+    leave such flows even if the application calls nothing.
     """
     addresses = _Addresses(inventory)
     now = time.monotonic()
-    is_tracked = any(
+    tracks_internal_calls = any(
         addresses.pod(flow.source, now - at)
         and (flow.backend != flow.destination or addresses.pod(flow.backend, now - at))
         for flow, at in samples.last_packet_at.items()
@@ -77,7 +79,7 @@ def unobserved(inventory: Inventory, samples: ConnectionSamples) -> set[str]:
     placed = {
         (owner.reference, pod.spec.node_name) for pod in pods if pod.status.pod_ip and (owner := addresses.owner(pod))
     }
-    observed = {workload for workload, node in placed if is_tracked and node not in samples.problems}
+    observed = {workload for workload, node in placed if tracks_internal_calls and node not in samples.problems}
     return {workload for workload, _ in placed} - observed
 
 

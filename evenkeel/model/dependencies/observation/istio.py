@@ -48,6 +48,7 @@ def detect(inventory: Inventory, labels: Mapping[str, str], evidence: str) -> It
 
 
 def _target(inventory: Inventory, labels: Mapping[str, str]) -> Service | Component | str | None:
+    """Return the Service, or else the workload, or else the external address that was called; None if it is unknown."""
     services = inventory.services
     address = labels["destination_service"].lower()
     host = address.partition(":")[0]

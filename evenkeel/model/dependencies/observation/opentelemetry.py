@@ -61,6 +61,11 @@ def _callers(inventory: Inventory, namespace: str, name: str) -> list[Component]
 
 
 def _target(inventory: Inventory, labels: Mapping[str, str], client_namespace: str) -> Service | Component | str | Gap:
+    """Return the Service, workload or external address that the label `server` names, or a gap if it is unknown.
+
+    Without a label for the server's namespace, the client's namespace is tried first, and last the only namespace that
+    has this name.
+    """
     server = labels["server"]
     if not is_address(server):
         return Gap(UNKNOWN_NAME, printable(server))
@@ -68,6 +73,7 @@ def _target(inventory: Inventory, labels: Mapping[str, str], client_namespace: s
     namespace = labels["server_k8s_namespace_name"]
     if target := _named(inventory, namespace or client_namespace, host):
         return target
+    # A `connection_type` marks a server that sent no span of its own, such as a database outside the cluster.
     if not namespace and "." in host and labels["connection_type"] and not is_cluster_host(host):
         return server.lower()
     elsewhere = namespace or _only_namespace(inventory, host)

@@ -1,4 +1,7 @@
-"""Builds causes. Each names an object, its problem, the remedy, and the controls that check for it."""
+"""Builds causes. Each names an object, its problem, the remedy, and the controls that check for it.
+
+An owner is the object that manages a group of pods, such as a Deployment or an operator's custom resource.
+"""
 
 from __future__ import annotations
 

@@ -81,6 +81,7 @@ def budget_blocks_evictions(owner: Owner, budget: Budget, reason: str) -> Cause:
             remedy,
             "APP-13",
         )
+    # The budget's settings allow an eviction once all pods are healthy, even at an autoscaler's minimum.
     if not budget.problem and not budget.problem_at_minimum:
         return cluster_cause(
             CauseCode.BUDGET_BLOCKS_EVICTIONS, resource.reference, problem, "Fix the pods that are not Ready"

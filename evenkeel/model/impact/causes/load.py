@@ -31,6 +31,8 @@ def overload(
     """Return the cause for an overload that lasts `seconds`.
 
     `scaled` is the number of replicas that an autoscaler asked for in the simulation, or 0 if it asked for none.
+
+    The remedy is the number of replicas that carries the load, with a patch, or else says why no number does.
     """
     assert owner.load is not None
     if isinf(seconds):
@@ -63,5 +65,5 @@ def _autoscaler_part(owner: Owner, scaled: int) -> str:
         return ""
     if scaled:
         return f"; its autoscaler asks for {scaled} replicas too late"
-    at_maximum = "is at its maximum" if owner.replicas >= scaling.maximum else ""
-    return f"; its autoscaler {scaling.obstacle or at_maximum or 'counts lost pods as idle, and adds none'}"
+    maximum_reason = "is at its maximum" if owner.replicas >= scaling.maximum else ""
+    return f"; its autoscaler {scaling.obstacle or maximum_reason or 'counts lost pods as idle, and adds none'}"

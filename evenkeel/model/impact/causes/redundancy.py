@@ -32,6 +32,7 @@ def single_replica(owner: Owner) -> Cause:
         remedy = scaling_remedy(owner, "Add replicas in the operator's resource (three if they need a quorum)")
         return workload_cause(CauseCode.SINGLE_REPLICA, owner, "runs one pod", remedy, *MEMBER_CONTROLS)
     if owner.workload is not None and (risk := singletons.second_replica_risk(owner.workload)):
+        # `risk` prints as advice that begins with its `action`, which is capitalized here.
         remedy = str(risk._replace(action=risk.action[0].upper() + risk.action[1:]))
         return workload_cause(CauseCode.SINGLE_REPLICA, owner, "runs one pod", remedy, *MEMBER_CONTROLS)
     is_known_to_scale = owner.workload is not None and singletons.scaling_evidence(owner.workload)

@@ -169,7 +169,8 @@ def unschedulable_replacement(owner: Owner, reason: str) -> Cause:
 def pinned_to_node(owner: Owner, node: str) -> Cause:
     """Return the cause for a replacement pod that is confined to one `node`, so that more nodes don't help."""
     remedy = "Remove the node selector or affinity, after moving what the pod needs on that node"
-    controls = MEMBER_CONTROLS if len(owner.pods) == 1 else ()  # a single pod is out wherever it may run
+    # A single pod has an outage even if it is not pinned, so the controls for too few pods apply to it.
+    controls = MEMBER_CONTROLS if len(owner.pods) == 1 else ()
     return workload_cause(CauseCode.PINNED_TO_NODE, owner, f"may run only on node {node}", remedy, *controls)
 
 

@@ -17,12 +17,14 @@ from evenkeel.model.simulation.timeline import Move, Obstacle, ObstacleKind, Tim
 def read_moves(
     timeline: Timeline, pods: Sequence[SimulatedPod], scenario: Scenario, *, destinations_known: bool
 ) -> list[PodMove]:
-    """Return the moves of an exhaustive timeline: pods without a Ready replacement first, then the slowest.
+    """Return where each displaced pod goes: pods without a Ready replacement first, then the slowest.
 
-    `pods` are those on the disrupted nodes. The pods of DaemonSets and static pods appear only if they are preempted.
+    The timeline must come from a simulation with `exhaustive=True`, which follows every pod to its replacement. `pods`
+    are those on the disrupted nodes. The pods of DaemonSets and static pods appear only if they are preempted.
     """
     moves = {move.pod: move for move in _final_moves(timeline)}
-    if not scenario.traits.maintenance:  # a pod that is never deleted from its failed node is lost all the same
+    # After a failure, a pod that is never deleted from its dead node has no move in the timeline, but is lost too.
+    if not scenario.traits.maintenance:
         for pod in pods:
             if pod.node is not None:
                 moves.setdefault(pod, Move(pod, pod.node.name, Trigger.NODE_FAILED))
@@ -43,16 +45,18 @@ def _final_moves(timeline: Timeline) -> Iterator[Move]:
     moves = []
     arrivals: dict[tuple[Owner, str], list[Move]] = defaultdict(list)
     for move in timeline.moves:
+        # Only a pod that ran before the disruption has a `node`. Any other may be the replacement from an earlier move,
+        # which `arrivals` finds by its owner and the node on which it arrived.
         if move.pod.node is not None:
-            whole = replace(move)
-            moves.append(whole)
+            joined = replace(move)
+            moves.append(joined)
         elif earlier := arrivals[move.pod.owner, move.source]:
-            whole = earlier.pop()
-            whole.destination = move.destination
-            whole.ready_s = move.ready_s
+            joined = earlier.pop()
+            joined.destination = move.destination
+            joined.ready_s = move.ready_s
         else:
             continue  # the pod was Pending before the disruption
-        arrivals[move.pod.owner, move.destination].append(whole)
+        arrivals[move.pod.owner, move.destination].append(joined)
     yield from moves
 
 

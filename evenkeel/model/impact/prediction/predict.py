@@ -120,7 +120,7 @@ def predict(
 
 
 def _variants(nominal: Timeline, cluster: Cluster, disruption: Disruption) -> list[Timeline]:
-    """Return the nominal timeline and, if it is contested, as many others as `assess` considers."""
+    """Return the first simulation (`nominal`), plus others if another order of events or nodes may end differently."""
     variants = other_variants(nominal, cluster)
     return [nominal, *(simulate(cluster, disruption, variant, exhaustive=True) for variant in variants)]
 

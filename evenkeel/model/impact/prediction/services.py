@@ -36,12 +36,12 @@ def predict_rows(
     column = Columns(model, profile, graph).of_disruptions(disruptions, scenario)
     dns = find_dns(model, profile)
     affected = (backend for backend in cluster.backends if backend.key in column.candidates and backend is not dns)
-    others = {
+    also_shown = {
         backend for backend in affected if backend.serving and (backend.services or backend.workloads[0].replicated)
     }
     api, controllers = _control_plane_estimators(model, profile, scenario, nodes)
     return RowBuilder(model, profile, graph, {scenario: column}).rows(
-        [backend for backend in cluster.backends if backend in others or has_row(backend, profile)],
+        [backend for backend in cluster.backends if backend in also_shown or has_row(backend, profile)],
         api=partial(_only_in, scenario, api),
         controllers=partial(_only_in, scenario, controllers),
     )

@@ -1,4 +1,7 @@
-"""Checks that the address in a caller's settings has a name that resolves and a port that leads to the pods."""
+"""Checks that the address in a caller's settings has a name that resolves and a port that leads to the pods.
+
+A break is a problem that makes requests fail without any disruption. A call is an address in a caller's settings.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,10 @@ _Problem = tuple[str, str, Certainty]
 
 
 def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
-    """Yield a break if the caller can't resolve the Service's name, and one if it calls a port that leads nowhere."""
+    """Yield a break if the caller can't resolve the Service's name, and one if it calls a port that leads nowhere.
+
+    A break is only possible if the caller has or may get a mesh sidecar, which can redirect the connection.
+    """
     if (call := request.call) is None:
         return
     caller, service = request.clients[0], request.service.reference
@@ -43,17 +49,19 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
 
 
 def _name_problem(pod: PodSpec, call: Call) -> _Problem | None:
-    """It is never certain, because some installers point the nodes' resolvers at cluster DNS.
+    """Return a problem if only cluster DNS knows the called name, but the pod's DNS policy bypasses cluster DNS.
+
+    The problem is never certain, because some installers point the nodes' resolvers at cluster DNS.
 
     Source: Kubernetes documentation, "DNS for Services and Pods", section "Pod's DNS Policy".
     """
-    is_first = pod.dns_policy in ("", "ClusterFirst")
-    if not call.cluster_name or not (pod.dns_policy in ("Default", "None") or (is_first and pod.host_network)):
+    is_cluster_first = pod.dns_policy in ("", "ClusterFirst")
+    if not call.cluster_name or not (pod.dns_policy in ("Default", "None") or (is_cluster_first and pod.host_network)):
         return None
     servers = (pod.dns_config.nameservers if pod.dns_config else None) or ()
-    if not all(map(_is_public, servers)):  # it may be cluster DNS, or a cache of it
+    if not all(map(_is_public, servers)):  # a private name server may be cluster DNS, or a cache of it
         return None
-    reason = "hostNetwork" if is_first else f"dnsPolicy {pod.dns_policy}"
+    reason = "hostNetwork" if is_cluster_first else f"dnsPolicy {pod.dns_policy}"
     remedy = f"Set dnsPolicy to {'ClusterFirstWithHostNet' if pod.host_network else 'ClusterFirst'}"
     return f"by a name that only cluster DNS has, which a pod with {reason} does not ask", remedy, Certainty.LIKELY
 

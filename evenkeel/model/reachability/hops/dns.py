@@ -1,4 +1,7 @@
-"""Checks that the NetworkPolicies of a caller and of cluster DNS allow the caller to look up a Service's name."""
+"""Checks that the NetworkPolicies of a caller and of cluster DNS allow the caller to look up a Service's name.
+
+A break is a problem that makes requests fail without any disruption.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +34,7 @@ def check_request(snapshot: Snapshot, request: Request) -> list[Break]:
 def check_workload(snapshot: Snapshot, component: Component) -> list[Break]:
     """Return the break if the pods can't reach cluster DNS, although their egress rules show that they call others.
 
-    Rules for nothing but addresses show no such thing: the API server, for one, is reached without a name.
+    A rule that allows only particular IP ranges or the API server's port doesn't count, because it needs no lookup.
     """
     policies = snapshot.derive(Policies)
     isolating = policies.isolating(Peer.of(component), "Egress") if policies.exist else ()
@@ -60,6 +63,7 @@ def check_lookup(snapshot: Snapshot, component: Component, certainty: Certainty)
     decision = max(decisions, key=lambda candidate: candidate.allowed)
     if decision.allowed >= Match.LIKELY:
         return []
+    # Blame a policy with egress rules rather than a default denial, because it was meant to allow something.
     policy = max(decision.policies, key=lambda candidate: bool(candidate.spec.egress))
     what = f"does not let {component.reference} reach cluster DNS on UDP port 53, so it resolves no name"
     doubt = policies.may_allow(client, "Egress")
@@ -106,13 +110,18 @@ def _name_servers(snapshot: Snapshot) -> list[tuple[Peer, Port]]:
 
 
 def _match_name_server(cluster_ips: Sequence[str], pod_ips: Sequence[str], block: IPBlock) -> Match:
-    """No block is ruled out, because the kubelet may give pods the address of a cache, which is usually link-local.
+    """Return how likely it is that an ipBlock covers a name server, given the known addresses of cluster DNS.
+
+    The result is never `NO`, because the kubelet may point pods at a DNS cache with any address. That address is
+    usually link-local, so a link-local block is a likely match.
 
     Source: Kubernetes documentation, "Using NodeLocal DNSCache in Kubernetes Clusters".
     """
     if block.cidr.startswith(_LINK_LOCAL_PREFIX):
         return Match.LIKELY
     found = match_addresses(block, [*cluster_ips, *pod_ips])
-    if not cluster_ips or not (pod_ips or block.cidr.endswith("/32")):  # it may be meant for the unknown addresses
+    # The block may be meant for an address that is not known. `match_addresses` without addresses tests it against the
+    # ranges that pods may have.
+    if not cluster_ips or not (pod_ips or block.cidr.endswith("/32")):
         found = max(found, match_addresses(block, ()))
     return max(found, Match.UNLIKELY)

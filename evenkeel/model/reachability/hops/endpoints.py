@@ -14,6 +14,8 @@ from evenkeel.model.reachability.request import Break, Certainty
 def check_service(snapshot: Snapshot, service: Service) -> list[Break]:
     """Return the break if the selector matches no pod and no pod template.
 
+    The break is only `UNCHECKED`, instead of certain, if matching pods may come from something that the input lacks.
+
     Source: Kubernetes documentation, "Service".
     """
     if not service.spec.selector or service.spec.type == "ExternalName" or snapshot.derive(pod_specs_behind, service):
@@ -41,6 +43,7 @@ def _possible_pod_source(namespace: str, snapshot: Snapshot) -> str:
     """Return why pods that are not in the manifests may exist, or "" if there is no such reason."""
     if owner := possible_owner(snapshot, namespace):
         return f"{owner} may create such pods"
+    # If every workload in the namespace already has a Service, none of them seems to be the one that was meant.
     if not snapshot.live and namespace not in snapshot.derive(namespaces_with_unexposed_workloads):
         return "its pods may come from elsewhere"
     labeller = workload_allowed_to_update(snapshot, namespace, "pods")

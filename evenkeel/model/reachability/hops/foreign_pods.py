@@ -92,12 +92,16 @@ def _runs_unprobed(job: Workload) -> bool:
         return not job.object.spec.suspend
     if job.snapshot.live:
         return bool(job.ready_pods)
+    # An ordinary Job counts. A hook counts only if it runs in an upgrade, in a sync or after the installation.
     events = job.annotations.get(HELM_HOOK_ANNOTATION) or job.annotations.get(ARGO_HOOK_ANNOTATION, "Sync")
     return any(word in events for word in ("upgrade", "post-install", "Sync"))
 
 
 def _is_other_program(workload: Workload, port: ServicePort, servers: Sequence[Workload]) -> bool:
-    """A workload that merely leaves its port undeclared has the images and the command of one that serves."""
+    """Return whether a running workload shows no sign of serving the port, and runs another program than `servers`.
+
+    A workload with the same image and command as a server is assumed to serve the port without declaring it.
+    """
     if not servers or not _pod_count(workload) or _serves(workload, port):
         return False
     return _program(workload) not in map(_program, servers)

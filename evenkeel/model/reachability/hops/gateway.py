@@ -1,4 +1,9 @@
-"""Checks that a route's parent Gateways exist, accept the route and have working listeners."""
+"""Checks that a route's parent Gateways exist, accept the route and have working listeners.
+
+A break is a problem that makes requests fail without any disruption, and a `partial` one lets some through. An
+`unplaced` object is a manifest without a namespace. A placeholder is a value that is filled in later, such as
+`${HOST}`.
+"""
 
 from __future__ import annotations
 
@@ -65,6 +70,7 @@ def check_parents(snapshot: Snapshot, route: Route) -> list[Break]:
     has_other_parent = refusing_parents < len(parents)
     # That no parent serves the route is only as certain as the least certain refusal.
     lowest_certainty = min((refusal.certainty for refusal in refused), default=Certainty.CERTAIN)
+    # A refusal is also partial if it is more certain than another one, because that other parent may still serve.
     breaks = [
         replace(refusal, partial=refusal.partial or has_other_parent or refusal.certainty > lowest_certainty)
         for refusal in (*refused, *reported)
@@ -130,7 +136,7 @@ def _attach(
     for is_met, wanted, field, value in requirements:
         if remaining := list(filter(is_met, listeners)):
             listeners = remaining
-        elif not (snapshot.live and _is_accepted(route, parent)):  # the controller has the last word
+        elif not (snapshot.live and _is_accepted(route, parent)):  # the controller's status overrules this check
             return replace(_unattached(route, f"{gateway.reference} has no listener {wanted}"), path=field, value=value)
     return listeners
 
@@ -180,13 +186,18 @@ def _reported_refusals(route: Route) -> Iterator[Break]:
 def _check_listeners(
     snapshot: Snapshot, attached: Sequence[tuple[Gateway, Listener]], has_unseen_parent: bool
 ) -> list[Break]:
-    """A working listener of another protocol is no substitute: plain HTTP beside HTTPS usually only redirects."""
+    """Return a break for each of the route's `attached` listeners that does not work.
+
+    A break is partial if another listener of the same protocol works. Otherwise it gets the lowest certainty among the
+    breaks, and is at most likely if a parent that could not be checked, or a listener of another protocol, may serve
+    the route. Such a listener is no full substitute, because plain HTTP beside HTTPS usually only redirects.
+    """
     states = [(listener.protocol, _check_listener(snapshot, gateway, listener)) for gateway, listener in attached]
     working = {protocol for protocol, found in states if found is None}
     certainties = [found.certainty for _, found in states if found is not None]
-    limit = min([*certainties, Certainty.LIKELY if working or has_unseen_parent else Certainty.CERTAIN])
+    shared_certainty = min([*certainties, Certainty.LIKELY if working or has_unseen_parent else Certainty.CERTAIN])
     return [
-        replace(found, partial=True) if protocol in working else replace(found, certainty=limit)
+        replace(found, partial=True) if protocol in working else replace(found, certainty=shared_certainty)
         for protocol, found in states
         if found is not None
     ]

@@ -67,7 +67,7 @@ def _check_protocol(snapshot: Snapshot, target: RouteTarget, service: Service, p
     key = f"{prefix}backend-protocol"
     annotations = {**route.annotations, **(service.annotations if controller.product == ALB else {})}
     spoken = annotations.get(key, "").strip().upper() or "HTTP"
-    if controller.is_shown:
+    if controller.is_shown:  # the input shows which controller it is, so it is not guessed
         max_certainty = Certainty.CERTAIN
     else:
         max_certainty = Certainty.LIKELY if key in annotations else Certainty.POSSIBLE

@@ -1,4 +1,7 @@
-"""Checks the address on which a container listens, as far as its arguments, variables and probes show it."""
+"""Checks the address on which a container listens, as far as its arguments, variables and probes show it.
+
+A `Break` is a problem that makes requests fail even without a disruption.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Checks whether a route's proxy can connect to pods for which Istio accepts only mutual TLS."""
+"""Checks whether a route's proxy can connect to pods for which Istio accepts only mutual TLS.
+
+A `Break` is a problem that makes requests fail even without a disruption.
+"""
 
 from __future__ import annotations
 

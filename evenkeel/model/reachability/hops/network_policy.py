@@ -1,4 +1,7 @@
-"""Checks that the NetworkPolicies on both sides allow a client's pod to connect to the pods of a Service."""
+"""Checks that the NetworkPolicies on both sides allow a client's pod to connect to the pods of a Service.
+
+A `Break` is a problem that makes requests fail even without a disruption.
+"""
 
 from __future__ import annotations
 
@@ -31,9 +34,11 @@ class _Side(NamedTuple):
 
 
 def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
-    """Yield the break if no pod of the client may connect to any pod of the Service on any of the request's ports.
+    """Yield a break if no pod of the client may connect to any pod of the Service on any of the request's ports.
 
-    Policies apply after the Service's address has been translated, so they must allow the targetPort.
+    If the policies refuse every possible client, the break names no particular one. A connection that they allow still
+    gets a possible break if a network plugin's policy, or a closed tunnel port of Istio, may block it. Policies apply
+    after the Service's address has been translated, so they must allow the targetPort.
 
     Source: Kubernetes documentation, "Network Policies".
     """
@@ -45,10 +50,12 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
     ]
     if not servers or not request.ports or (request.origin is Origin.ANYWHERE and request.service.headless):
         return
-    anyone = _best_connection(snapshot, request._replace(route=None), [Peer(anyone=True)], servers)
-    if anyone[0].decision.allowed is Match.NO:  # one finding then stands for all clients
+    any_client_sides = _best_connection(snapshot, request._replace(route=None), [Peer(anyone=True)], servers)
+    if any_client_sides[0].decision.allowed is Match.NO:  # one finding then stands for all clients
         yield _refusal(
-            policies, request._replace(origin=Origin.ANYWHERE, clients=(), route=None, certain=True), anyone[0]
+            policies,
+            request._replace(origin=Origin.ANYWHERE, clients=(), route=None, certain=True),
+            any_client_sides[0],
         )
     elif request.origin is Origin.ANYWHERE:
         yield from _closed_tunnel(snapshot, request, servers)
@@ -156,6 +163,7 @@ def _refusal(policies: Policies, request: Request, side: _Side) -> Break:
 
 
 def _plugin_doubts(policies: Policies, request: Request, sides: Sequence[_Side]) -> Iterator[Break]:
+    """Yield one possible break if a network plugin's own policy, such as Cilium's, may deny the connection."""
     for direction, own, decision, _ in sides:
         if policy := policies.may_deny(own, direction, decision):
             yield Break(

@@ -1,4 +1,7 @@
-"""Checks that a caller's node has an endpoint of the Service, if the Service keeps requests on that node."""
+"""Checks that a caller's node has an endpoint of the Service, if the Service keeps requests on that node.
+
+A `Break` is a problem that makes requests fail even without a disruption.
+"""
 
 from __future__ import annotations
 
@@ -61,7 +64,10 @@ def _check_manifests(snapshot: Snapshot, request: Request) -> list[Break]:
 
 
 def _covers(daemon: PodSpec, caller: PodSpec) -> bool:
+    """Return whether the DaemonSet's node selector and required affinity allow every node that the caller's do."""
     # Nearly every node runs Linux, so that selector excludes none.
     selected = {"kubernetes.io/os": "linux", **(caller.node_selector or {})}
-    own, other = (spec.affinity.node_affinity and spec.affinity.node_affinity.required for spec in (daemon, caller))
-    return (daemon.node_selector or {}).items() <= selected.items() and own in (None, other)
+    daemon_affinity, caller_affinity = (
+        spec.affinity.node_affinity and spec.affinity.node_affinity.required for spec in (daemon, caller)
+    )
+    return (daemon.node_selector or {}).items() <= selected.items() and daemon_affinity in (None, caller_affinity)

@@ -1,4 +1,7 @@
-"""Checks that each port of a Service leads to a port on which a container listens."""
+"""Checks that each port of a Service leads to a port on which a container listens.
+
+A `Break` is a problem that makes requests fail even without a disruption.
+"""
 
 from __future__ import annotations
 
@@ -27,13 +30,15 @@ _AUXILIARY_PORT = re.compile(r"health|probe|admin|status|manage|ready|live|debug
 def check_service(snapshot: Snapshot, service: Service) -> Iterator[Break]:
     """Yield a break for each targetPort that no container declares.
 
-    A name must be declared. A container may listen on an undeclared number, so that is broken only if the declared
-    ports and the probes agree on another one.
+    A named port must be declared, so its break is certain unless an injected sidecar may declare it. A container may
+    listen on an undeclared number, so that break is certain only if the declared ports and the probes agree on another
+    port. All other breaks are `UNCHECKED`, which makes the control's verdict unknown.
 
     Source: Kubernetes documentation, "Service", section "Port definitions".
     """
     specs = snapshot.derive(pod_specs_behind, service)
     for index, port in enumerate(service.spec.ports or ()) if specs else ():
+        # `is_declared` is False if the port is known to be missing, and None for a number that is not declared.
         is_declared, declared = check_target_port(port, specs)
         if is_declared:
             continue
@@ -82,6 +87,7 @@ def _listens_elsewhere(snapshot: Snapshot, service: Service, port: ServicePort) 
 
 
 def _has_unused_port(container: Container, workload: Workload) -> bool:
+    """Return whether the container is probed on a port that seems meant for clients, but that no Service targets."""
     probed = probed_ports(container)
     service_ports = [port for service in workload.services for port in service.spec.ports or ()]
     return any(

@@ -1,4 +1,8 @@
-"""Checks the step from a route, such as an Ingress, to a port of its Service."""
+"""Checks the step from a route, such as an Ingress, to a port of its Service.
+
+A `Break` is a problem that makes requests fail even without a disruption. A `RouteTarget` is a route's reference to one
+backend Service.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +29,10 @@ CONTROL = "ACC-06"
 
 
 def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
-    """Yield what keeps the request's route from leading to its Service."""
+    """Yield what keeps the request's route from leading to its Service.
+
+    For a request from any client (`ANYWHERE`) in manifests, check instead whether a route misspells the Service's name.
+    """
     target = request.route
     if target is not None:
         yield from check_backend(snapshot, target, request.service)
@@ -45,7 +52,11 @@ def missing_services(snapshot: Snapshot) -> Iterator[tuple[Service, Break]]:
 
 
 def _check_unrouted(snapshot: Snapshot, service: Service) -> Iterator[Break]:
-    """Yield a doubt if no route leads to the Service, while one names its port on a Service that is missing."""
+    """Yield a possible break if a route that names a missing Service may have meant this one.
+
+    The route must name the same namespace and a matching port, and no other route may lead to this Service. A missing
+    Service that an operator may create is ignored.
+    """
     for target in snapshot.derive(_dangling_targets):
         namespace, name = target.service
         has_port = any(target.port in (None, port.port, port.name) for port in service.spec.ports or ())
@@ -174,7 +185,10 @@ def check_backend(snapshot: Snapshot, target: RouteTarget, service: Service) -> 
 
 
 def _missing_middlewares(snapshot: Snapshot, route: IngressRoute, target: RouteTarget) -> Iterator[Break]:
-    """Traefik drops a router whose Middleware is missing. An input without any may just have left that kind out."""
+    """Yield a break for each missing Middleware of the target's rule, because Traefik then drops that rule.
+
+    The break is only possible if the input has no Middleware in that namespace, because it may have left the kind out.
+    """
     for rule_path, rule in with_field_paths("spec.routes", mappings(route.spec, "routes")):
         references = mappings(rule, "middlewares") if target.path.startswith(f"{rule_path}.") else []
         for path, reference in with_field_paths(f"{rule_path}.middlewares", references):

@@ -39,6 +39,10 @@ def is_eligible(node: NodeInfo, pod: PodInfo, constraint: SpreadConstraint) -> b
 def _pods_by_domain(
     pod: PodInfo, constraint: SpreadConstraint, term: Term, state: ClusterState, required_keys: set[str]
 ) -> Counter[str]:
+    """Count the pods that `term` selects in each domain, except terminating ones.
+
+    A node counts only if it is eligible and has all `required_keys`, the topology keys of the pod's hard constraints.
+    """
     if term.selector is None or not (term.selector.match_labels or term.selector.match_expressions):
         return Counter()  # unlike elsewhere, an empty selector counts no pod
     return Counter(
@@ -68,6 +72,7 @@ def _limits(pod: PodInfo, state: ClusterState) -> Iterator[tuple[str, Counter[st
     for constraint, term in pod.required_spread:
         counts = _pods_by_domain(pod, constraint, term, state, keys)
         minimum = _global_minimum(pod, constraint, counts, state, keys)
+        # If the new pod matches its own selector, it takes up one of the places that maxSkew allows.
         yield constraint.topology_key, counts, minimum + constraint.max_skew - term.matches(pod)
 
 
@@ -92,15 +97,22 @@ def _prefilter(pod: PodInfo, state: ClusterState) -> NodeFilter | None:
 
 
 def _score(pod: PodInfo, nodes: Sequence[NodeInfo], state: ClusterState) -> Sequence[float] | None:
+    """Score the nodes by the pod's soft spread constraints, or return None if they make no difference.
+
+    As in kube-scheduler, each constraint adds a penalty for the matching pods in the node's domain. A pod weighs more
+    if there are more domains. The node with the lowest penalty gets the highest score.
+    """
     penalties = [0.0] * len(nodes)
     for constraint, term in pod.preferred_spread:
         counts = _pods_by_domain(pod, constraint, term, state, set())
-        key, base = constraint.topology_key, constraint.max_skew - 1
+        key, empty_penalty = constraint.topology_key, constraint.max_skew - 1
         domains = [node.labels.get(key) for node in nodes]
         weight = log(len(set(domains)) + 2)
-        by_domain: dict[str | None, float] = {domain: count * weight + base for domain, count in counts.items()}
-        by_domain[None] = 0  # for the nodes without the label
-        penalties = list(map(add, penalties, map(by_domain.get, domains, repeat(base))))
+        penalty_of: dict[str | None, float] = {
+            domain: count * weight + empty_penalty for domain, count in counts.items()
+        }
+        penalty_of[None] = 0  # for the nodes without the label
+        penalties = list(map(add, penalties, map(penalty_of.get, domains, repeat(empty_penalty))))
     rounded = list(map(round, penalties))
     lowest = min(rounded)
     highest = max(rounded)

@@ -49,7 +49,9 @@ def _with_runtime_class(spec: PodSpec, runtime_class: RuntimeClass) -> PodSpec:
 
 
 def _default_resources(snapshot: Snapshot) -> dict[str, Resources]:
-    """Return the defaults of containers by namespace. A limit falls back to `max`, and a request to it, then to `min`.
+    """Return the default requests and limits of containers, by namespace. The first LimitRange to set a value wins.
+
+    The limit is `default`, or else `max`. The request is `defaultRequest`, or else that limit, or else `min`.
 
     Source: Kubernetes documentation, "Limit Ranges".
     """

@@ -1,6 +1,9 @@
 """Groups pods into backends.
 
 A backend is a set of pods behind the same Services, or the pods of a workload that serves no requests.
+
+An owner is the top-level object that manages some pods. Its `unmodelled` field says what the simulation does not
+understand about them.
 """
 
 from __future__ import annotations
@@ -145,7 +148,7 @@ def _selected_pods(service: Service, pods: LabelIndex[SimulatedPod], snapshot: S
 
 
 def _with_named_ports(pods: list[SimulatedPod], service: Service) -> list[SimulatedPod]:
-    """Return the pods that have each port that the Service targets by name. Others are no endpoints for that port.
+    """Return the pods that declare every port that the Service targets by name, because only those serve all ports.
 
     If each pod lacks some port, all are returned, and their owners are marked as not modelled.
     """
@@ -162,9 +165,10 @@ def _with_named_ports(pods: list[SimulatedPod], service: Service) -> list[Simula
 
 
 def _without_other_programs(pods: list[SimulatedPod], service: Service) -> list[SimulatedPod]:
-    """Return the pods without those that a loose selector matches: they run other images, and declare other ports.
+    """Return the pods, without those of other programs that the Service's selector happens to match.
 
-    Those are endpoints too, but the requests that reach them fail with or without a disruption.
+    Such a pod declares ports but lacks a target port, and runs an image that the serving pods do not. It is an endpoint
+    too, but the requests that reach it fail with or without a disruption.
     """
     if service.headless or len({pod.owner for pod in pods}) < 2:
         return pods
@@ -243,6 +247,11 @@ def _election(owner: Owner) -> LeaderElection | None:
 
 
 def _configured_election(owner: Owner) -> LeaderElection | None:
+    """Return the leader election that the workload's image and settings show, or None.
+
+    If the workload shares its quorum with another StatefulSet that is not an arbiter, the owner is marked as not
+    modelled and the result is None.
+    """
     workload = owner.workload
     election = find_election(workload) if workload is not None else None
     if workload is None or election is None:

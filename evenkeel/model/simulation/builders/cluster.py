@@ -1,4 +1,8 @@
-"""Assembles the cluster that a simulation starts from."""
+"""Assembles the cluster that a simulation starts from.
+
+A backend is the set of pods behind the same Services. An owner is the top-level object that manages some pods. Its
+`unmodelled` field says what the simulation does not understand about them.
+"""
 
 from __future__ import annotations
 
@@ -163,7 +167,11 @@ def _admission_kinds(pods: Sequence[SimulatedPod]) -> Iterator[type[Object]]:
 
 
 def _pending_pods(pods: Sequence[SimulatedPod], state: ClusterState) -> Iterator[SimulatedPod]:
-    """Yield the pods that wait for capacity. One that should fit shows a constraint that the model lacks."""
+    """Yield the Pending pods that fit on no node, except those of DaemonSets.
+
+    If a Pending pod fits in the model, the real scheduler applies a constraint that the model lacks. Its owner is then
+    marked as not modelled.
+    """
     fits: dict[PodInfo, bool] = {}
     for pod in pods:
         if pod.node is not None or pod.owner.kind == "DaemonSet":
@@ -178,6 +186,7 @@ def _pending_pods(pods: Sequence[SimulatedPod], state: ClusterState) -> Iterator
 
 
 def _quotas(snapshot: Snapshot, pods: Sequence[SimulatedPod]) -> Mapping[str, list[Quota]]:
+    """Return the quotas by namespace, each charged with the existing pods and ReplicaSets and its reported usage."""
     resources = list_if_readable(snapshot, ResourceQuota)
     pods_by_namespace = defaultdict(list)
     for pod in pods if resources else ():

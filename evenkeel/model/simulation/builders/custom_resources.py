@@ -44,6 +44,9 @@ class _Description(NamedTuple):
 def with_operands(snapshot: Snapshot) -> Snapshot:
     """Return manifests with the objects that operators would add, or a cluster with its custom workloads.
 
+    An adapter is the module that models one operator, and operands are the objects that it describes for a resource.
+    They may replace a workload, as a Rollout does with the Deployment in its `workloadRef`.
+
     Raises:
         Unreadable: The workloads, pods or Services could not be read.
     """
@@ -72,15 +75,16 @@ def _with_custom_workloads(cluster: Snapshot) -> Snapshot:
     resources = [obj for custom in CUSTOM_WORKLOADS.values() for obj in cluster.objects.get(custom.model, ())]
     if not resources:
         return cluster
-    owners = cluster.derive(indexes.pods_by_owner)
+    pods_by_owner = cluster.derive(indexes.pods_by_owner)
     workloads: list[Object] = []
     replaced = set()
     for resource in resources:
-        has_pods = (resource.namespace, resource.kind, resource.name) in owners
+        has_pods = (resource.namespace, resource.kind, resource.name) in pods_by_owner
         if has_pods and isinstance(described := _describe(resource, cluster), _Description):
             workloads += [obj for obj in described.objects if isinstance(obj, Deployment | StatefulSet)]
             replaced.add(described.replaced)
-    running = {f"{kind} {namespace}/{name}" for namespace, kind, name in owners}
+    # A workload that a resource takes over, as with a Rollout's `workloadRef`, is removed unless it still has pods.
+    running = {f"{kind} {namespace}/{name}" for namespace, kind, name in pods_by_owner}
     return _with_objects(cluster, workloads, replaced - running)
 
 
@@ -155,6 +159,11 @@ def _with_error(resource: Object, error: Exception) -> Object:
 
 
 def _decode(operand: Manifest, resource: Object, operator_version: str) -> Object:
+    """Return a manifest that was made up for `resource` as a typed object, with the resource as its controller.
+
+    A workload also takes the resource's kind, labels and annotations, so that it is reported as that resource. The
+    declared dependencies of both are joined.
+    """
     kind = by_api(operand["apiVersion"], operand["kind"])
     assert kind is not None
     obj = decode.from_dict(kind, operand)

@@ -1,4 +1,8 @@
-"""Resolves the edges of the dependency graph to the backends and owners of a simulated cluster."""
+"""Resolves the edges of the dependency graph to the backends and owners of a simulated cluster.
+
+A backend is the set of pods behind the same Services. A subset is an extra backend with only those pods that some
+caller uses. An owner is the top-level object that manages some pods.
+"""
 
 from __future__ import annotations
 
@@ -52,7 +56,10 @@ def link_backends(
 
 
 def _is_same_service(source: Backend, target: Backend) -> bool:
-    """A Service can need a subset of its pods, but that subset needs neither the Service nor its other subsets."""
+    """Return whether `source` is `target`, or is a subset of it, or both are subsets of the same backend.
+
+    These get no link. The reverse does, because a Service can need a subset of its own pods.
+    """
     return source is target or source.subset_of is (target.subset_of or target)
 
 
@@ -78,6 +85,12 @@ class _Targets:
         self.subsets: dict[tuple[Backend, str], Backend] = {}
 
     def of(self, edge: Edge) -> list[Backend]:
+        """Return the backends that the source of the edge needs.
+
+        A caller of a DaemonSet needs the pod on its own node, and a caller of a StatefulSet needs any member. With
+        `target_labels`, it needs only the pods with those labels. Stand-ins for external systems (prerequisites) are
+        left out.
+        """
         backends = self._by_reference.get(edge.target)
         if not backends:
             return list(self._without_pods(edge))
@@ -85,7 +98,8 @@ class _Targets:
             return []
         if edge.target.startswith("DaemonSet ") and not edge.external_only:
             return [self._of_workload(backends[0], edge.target, "on the same node", per_node=True)]
-        if edge.target.startswith("StatefulSet "):  # its Services for single pods each fail more often than it does
+        # Leave out the Services for single pods, because each of them fails more often than the StatefulSet does.
+        if edge.target.startswith("StatefulSet "):
             common = [backend for backend in backends if not backend.selects_one_member]
             backends = common or [self._of_workload(backends[0], edge.target, "any member", per_node=False)]
         if not edge.target_labels:
@@ -95,6 +109,7 @@ class _Targets:
         return list(dict.fromkeys([*subsets, *(backend for backend in backends if backend.election is not None)]))
 
     def _without_pods(self, edge: Edge) -> Iterator[Backend]:
+        """Yield a backend that is marked as unknown if the edge leads to a Service whose selector matches nothing."""
         snapshot = self._services.snapshot
         kind, _, path = edge.target.partition(" ")
         namespace, _, name = path.partition("/")
@@ -121,6 +136,7 @@ class _Targets:
         return self._with_pods(whole, name, pods)
 
     def _with_pods(self, whole: Backend, name: str, pods: Sequence[SimulatedPod]) -> Backend:
+        """Return the subset of `whole` with this name. On first use, create it and add it to its pods."""
         if (whole, name) in self.subsets:
             return self.subsets[whole, name]
         owned = {pod.owner.workload for pod in pods}

@@ -67,12 +67,14 @@ def _reload(snapshot: Snapshot, proxy: Component) -> ProxyReload | None:
 
 
 def _uses_kube_proxy(route: Object, service: Service) -> bool:
+    """Return whether the route is set to use the Service's cluster IP or node port instead of the pods' addresses."""
     if any(resource.annotations.get(key) == "true" for resource in (route, service) for key in _CLUSTER_IP_ANNOTATIONS):
         return True
     if isinstance(route, Ingress):
         return route.annotations.get(INGRESS_TARGET_TYPE) == "instance"
     if not isinstance(route, CustomResource):
         return False
+    # Traefik (`nativeLB`) and APISIX (`resolveGranularity`) have this setting on each reference to a Service.
     settings = [
         backend.get("nativeLB") is True or backend.get("resolveGranularity") == "service"
         for rules, backends in (("routes", "services"), ("http", "backends"))

@@ -1,4 +1,8 @@
-"""Finds the backends for which it is unknown how many pods they can lose. Most of them are data stores."""
+"""Finds the backends for which it is unknown how many pods they can lose. Most of them are data stores.
+
+A backend is the set of pods behind the same Services. `Doubt(tolerated, reason)` says that it is known to survive the
+loss of `tolerated` pods, and why more is not known. With `outlasts_election`, a new leader may not end the outage.
+"""
 
 from __future__ import annotations
 
@@ -44,7 +48,11 @@ def find_doubt(backend: Backend) -> Doubt | None:
 
 
 def _doubt_about_ports(backend: Backend) -> Doubt | None:
-    """A loose selector also matches other programs, whose pods are endpoints but may serve none of the requests."""
+    """Return a doubt if only some of the pods declare a port that the Service targets, or else None.
+
+    The others may belong to another program that the selector happens to match. Only the loss of all but one of the
+    pods that declare the port is then known to be safe.
+    """
     if len(backend.workloads) < 2 or backend.election is not None:
         return None
     for service in (service for service in backend.services if not service.headless):
@@ -72,6 +80,11 @@ def _tolerated(election: LeaderElection) -> int:
 
 
 def _doubt_about_product(workload: Workload, election: LeaderElection, members: int) -> Doubt | None:
+    """Return a doubt about a known data store whose Service has `members` pods, or None if its quorum is clear.
+
+    The quorum is unclear if the settings leave it open, if the Service has more pods than this workload's election, or
+    if the data is sharded.
+    """
     if election.doubt:
         tolerated = _tolerated(election) if members == election.members else min(1, _tolerated(election))
         reason = f"{workload.reference} loses a member: {election.doubt} {_ADVICE}"
@@ -86,7 +99,10 @@ def _doubt_about_product(workload: Workload, election: LeaderElection, members: 
 
 
 def _doubt_about_peers(workload: Workload) -> Doubt | None:
-    """Only the workload's own pods count: other StatefulSets behind the same Service may be other shards."""
+    """Return a doubt if a workload without a known election may have a primary or need a quorum, or else None.
+
+    Only the workload's own replicas count, because other StatefulSets behind the same Service may be other shards.
+    """
     if replication.has_primary(workload):
         return Doubt(0, f"{workload.reference} may lose its primary, and no known failover is visible {_ADVICE}")
     if not replication.may_need_quorum(workload):

@@ -121,6 +121,12 @@ def _lifecycle(
     registration: Registration,
     deregistration_delay_s: float,
 ) -> Lifecycle:
+    """Return the lifecycle, with the steps that a pod's traffic takes after it is Ready, deleted or killed.
+
+    A Ready pod serves at once, unless a cloud load balancer has yet to register it (`UNGATED`: no readiness gate waits
+    for that) or its process does not listen yet. `race_s` is the time in which requests may still reach a deleted pod
+    that has stopped. `cut_short_of_s` is 0 unless the grace period ends before the shutdown does.
+    """
     on_ready: tuple[TrafficStep, ...] = (TrafficStep(0, Traffic.SERVING),)
     if registration is Registration.UNGATED:
         on_ready = (
@@ -137,7 +143,9 @@ def _lifecycle(
     on_kill = _shutdown_steps(0, 0, registration)
     # A process that is killed drops its open requests and connections, however long it has served before.
     race_s = ENDPOINT_REMOVAL_S if cut_short_of_s else max(0, ENDPOINT_REMOVAL_S - serves_s)
-    if serves_s >= DEREGISTRATION_S:  # otherwise the steps show requests that certainly fail
+    # A load balancer keeps its connections for the deregistration delay. If the pod stops even before it is
+    # deregistered, `on_deletion` already has a step in which requests fail.
+    if serves_s >= DEREGISTRATION_S:
         race_s = max(race_s, deregistration_delay_s - serves_s)
     return Lifecycle(
         ready_after_s,

@@ -1,4 +1,8 @@
-"""Compares the CPU usage of each service with what its pods may use."""
+"""Compares the CPU usage of each service with what its pods may use.
+
+A demand is the number of pods, not rounded, that a CPU usage needs. A backend is the set of pods behind the same
+Services, and an owner is the top-level object that manages some pods.
+"""
 
 from __future__ import annotations
 
@@ -56,7 +60,9 @@ def _load(
 ) -> Load | None:
     """Return the owner's load, or None if nothing shows how much CPU its pods can get.
 
-    `spare` are the millicores by which each pod on a node could grow.
+    The demand is the usage divided by what one pod can get. That is its CPU limit if it has one. Otherwise it depends
+    on the node: the pod's present usage plus the `spare` millicores by which it could grow there, and at least its
+    request. `share` is the part of the usage that falls on today's pods before an autoscaler adds more.
     """
     pods = [pod for pod in owner.pods if pod.ready]
     spec = pods[0].replacement_info.spec  # with the defaults of a LimitRange
@@ -65,16 +71,18 @@ def _load(
     amounts = {**usage.millicores, WHOLE_POD: usage.total}
     limits = {name: cpu_limit(spec, name) for name in amounts}
     limited_demand = max((share * amounts[name] / limit for name, limit in limits.items() if limit), default=0.0)
-    possible = min(len(pods), share * _demand_of_main_container(usage, spec))
+    possible_demand = min(len(pods), share * _demand_of_main_container(usage, spec))
     if limits[WHOLE_POD]:
-        return Load(usage, share, limited_demand, scaling=scaling, possible_demand=possible)
-    if not (spare or limited_demand or possible):
+        return Load(usage, share, limited_demand, scaling=scaling, possible_demand=possible_demand)
+    if not (spare or limited_demand or possible_demand):
         return None
     request = pods[0].info.requests.get("cpu", 0)
-    now = current_usage(sources)
-    used = request if now is None else now.total / len(pods)
-    by_node = {node: share * usage.total / max(1, request, used + millicores) for node, millicores in spare.items()}
-    return Load(usage, share, limited_demand, by_node, scaling, possible_demand=possible)
+    current = current_usage(sources)
+    used = request if current is None else current.total / len(pods)
+    demand_by_node = {
+        node: share * usage.total / max(1, request, used + millicores) for node, millicores in spare.items()
+    }
+    return Load(usage, share, limited_demand, demand_by_node, scaling, possible_demand=possible_demand)
 
 
 def _demand_of_main_container(usage: Usage, spec: PodSpec) -> float:
@@ -92,12 +100,17 @@ def _demand_of_main_container(usage: Usage, spec: PodSpec) -> float:
 
 
 def _best_usage(sources: dict[UsageSource, Usage], scaling: Scaling | None, replicas: int) -> tuple[Usage, float]:
-    """Return the usage to evaluate, and the share of it that today's pods get. A peak counts unless today is higher."""
+    """Return the usage to evaluate, and the share of it that today's pods get before an autoscaler adds more.
+
+    The peak from Prometheus is used if today's share of it exceeds the current usage. Otherwise the current usage is
+    used in full, if it is known.
+    """
     now = current_usage(sources)
     peak = sources.get(UsageSource.PROMETHEUS) or next(iter(sources.values()))
     share = share_of_peak(peak, scaling, replicas)
     if scaling is not None and not (scaling.targets or scaling.obstacle):
-        share = min(1.0, replicas / max(1, scaling.maximum))  # other metrics decided how many pods carried it
+        # The autoscaler follows metrics other than CPU, so the peak is assumed to be spread over its maximum of pods.
+        share = min(1.0, replicas / max(1, scaling.maximum))
     is_peak = peak.source is UsageSource.PROMETHEUS
     return (peak, share) if now is None or (is_peak and share * peak.total > now.total) else (now, 1.0)
 

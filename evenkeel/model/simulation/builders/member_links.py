@@ -1,6 +1,9 @@
 """Adds the dependencies between the parts of one data store, such as a primary and its synchronous standbys.
 
 The detectors miss these dependencies, because no address in the data store's configuration shows them.
+
+A backend is the set of pods behind the same Services, and a `Link` says that one backend needs another. An owner is the
+top-level object that manages some pods.
 """
 
 from __future__ import annotations
@@ -37,6 +40,10 @@ def _hard_link(source: Backend, target: Backend, evidence: str) -> Link:
 
 
 def _between_operands(owners: Sequence[Owner]) -> Iterator[Link]:
+    """Yield a hard link wherever an operator's adapter says that one workload of a custom resource needs another.
+
+    The link leads to the other workload's backend with the most pods, preferably one that is not only for the leader.
+    """
     by_resource: dict[tuple[str, str, str], list[Owner]] = defaultdict(list)
     for owner in owners:
         if owner.operator is not None and owner.workload is not None:
@@ -55,14 +62,18 @@ def _between_operands(owners: Sequence[Owner]) -> Iterator[Link]:
 
 
 def _to_standbys(owners: Sequence[Owner]) -> Iterator[Link]:
+    """Yield a link from each Service of only a primary to the synchronous standbys that its writes wait for."""
     for owner in owners:
-        primary, standbys = controller_for(owner).synchronous_standbys(owner)
-        for backend in primary.backends if primary is not None and standbys else ():
+        primary, standby_count = controller_for(owner).synchronous_standbys(owner)
+        for backend in primary.backends if primary is not None and standby_count else ():
             if len(backend.pods) == 1 and backend.subset_of is None:
-                yield _to_quorum(backend, "synchronous replicas", owner.pods, ELECTIONS["postgresql"], 1 + standbys)
+                yield _to_quorum(
+                    backend, "synchronous replicas", owner.pods, ELECTIONS["postgresql"], 1 + standby_count
+                )
 
 
 def _to_voters(snapshot: Snapshot, owners: Sequence[Owner]) -> Iterator[Link]:
+    """Yield a link from each data store with an arbiter, which only votes, to a majority of all voting pods."""
     arbiters = snapshot.derive(find_arbiters)
     for arbiter in owners if arbiters else ():
         data_store = arbiters.get(arbiter.workload) if arbiter.workload is not None else None

@@ -59,6 +59,7 @@ def _completed(snapshot: Snapshot) -> Snapshot:
 
 
 def _build(snapshot: Snapshot, profile: Profile) -> Model:
+    """Build the model from the snapshot, after adding the workloads of operators and those that a dump lacks."""
     completed = _completed(snapshot)
     model = Model(
         completed,
@@ -66,6 +67,8 @@ def _build(snapshot: Snapshot, profile: Profile) -> Model:
         completed.derive(build_graph, profile),
         request_paths(snapshot, profile),
     )
-    for kind in completed.kinds_read:  # a control is unknown if an object of a kind that it read was not decoded
+    # Record on the original snapshot which kinds were read from its copy. A control is unknown if an object of a kind
+    # that it has read could not be decoded.
+    for kind in completed.kinds_read:
         list_if_readable(snapshot, kind)
     return model

@@ -1,4 +1,8 @@
-"""Creates the owners and pods of the simulation, and finds what it cannot model about them."""
+"""Creates the owners and pods of the simulation, and finds what it cannot model about them.
+
+An owner is the top-level object that manages some pods. Its `unmodelled` field says what the simulation does not
+understand about them, and its `defect` says why no new pod would become Ready.
+"""
 
 from __future__ import annotations
 
@@ -113,7 +117,11 @@ def _may_listen(owner: Owner, spec: PodSpec) -> bool:
 
 
 def workload_owner(workload: Workload, replicas: int) -> Owner:
-    """Return the owner, without pods, that stands for a workload."""
+    """Return the owner, without pods, that stands for a workload.
+
+    A setback is a reason why a new pod may start and still not serve. One with a `doubt` could not be confirmed, so it
+    makes the owner not modelled instead of being simulated.
+    """
     operator = workload.object.controller
     doubt = next((setback.doubt for setback in setbacks(workload) if setback.doubt), "")
     return Owner(
@@ -188,7 +196,10 @@ def _newest(pods: Sequence[Pod]) -> Pod:
 
 
 def _apply_pod_security(owner: Owner, running: PodSpec, namespace_labels: Mapping[str, str]) -> None:
-    """Mark an owner whose pods would be rejected now. A running pod shows what mutating webhooks make of a template."""
+    """Mark the owner if Pod Security admission would now reject its running pod.
+
+    That is a defect if the template is rejected too. Otherwise it is not known whether new pods would be rejected.
+    """
     rejection = pod_security.rejection(running, namespace_labels)
     if not rejection or owner.kind in ("Node", "Pod"):
         return
@@ -228,6 +239,11 @@ def _custom_resource(snapshot: Snapshot, namespace: str, operator: OwnerReferenc
 def _simulated_pods(
     factory: PodFactory, owner: Owner, pods: Sequence[Pod], nodes: Mapping[str, NodeInfo]
 ) -> list[SimulatedPod]:
+    """Return a simulated pod for each of the owner's real pods, in the same order.
+
+    `info` describes a pod as it runs now, and `replacement` as admission would create it today, which may be with other
+    defaults or another priority. Consecutive pods that are alike share these objects, unless they are tied to a node.
+    """
     newest = _newest(pods)
     lifecycle = factory.lifecycle(owner, factory.new_pod(owner, newest.labels, newest.spec, (), None), pods)
     simulated: list[SimulatedPod] = []

@@ -84,7 +84,8 @@ def synthetic_node(name: str, zone: str, topology_keys: Iterable[str], pool: str
 def _for_synthetic_nodes(spec: PodSpec, hosts: Sequence[str], zones: Sequence[str]) -> PodSpec:
     """Return the spec with only those node constraints that matter for failures: one node, one zone, or spot nodes.
 
-    `hosts` and `zones` are all that any pod is pinned to. Each is mapped to a made-up one of its own, while zones last.
+    `hosts` and `zones` list every real node and zone that any pod is pinned to. The position in the list selects the
+    made-up node or zone. There are only three made-up zones, so further real ones share them.
     """
     on_spot = any(SPOT_LABELS.get(key) == value.lower() for key, value in _pinned_labels(spec).items())
     pool = SPOT if on_spot else ON_DEMAND
@@ -320,7 +321,10 @@ def _plausible_pods_per_node(pod: PodInfo) -> int:
 
 
 def _round_robin(nodes: list[NodeInfo], turn: int) -> list[NodeInfo]:
-    """Return the nodes, which are sorted by zone, beginning with the one whose turn it is if zones alternate."""
+    """Rotate the nodes, which are sorted by zone, so that each `turn` begins in the next zone.
+
+    After every zone has had a turn, the next round begins at the second node of each zone, and so on.
+    """
     zone_count = len({node.zone for node in nodes})
     position, zone = divmod(turn, zone_count)
     start = zone * len(nodes) // zone_count + position

@@ -77,12 +77,17 @@ class Volumes:
         return self._local_classes[name]
 
     def _has_local_volumes(self, storage_class: str) -> bool:
+        """Return whether the volumes of a storage class seem to be tied to one node.
+
+        The existing volumes decide if the class has no provisioner or no StorageClass object. Otherwise the name of the
+        provisioner decides, or that of the class if the provisioner is not known.
+        """
         provisioner = self._provisioners.get(storage_class, storage_class)
-        members = [volume.spec for volume in self._volumes.values() if volume.spec.storage_class_name == storage_class]
+        volumes = [volume.spec for volume in self._volumes.values() if volume.spec.storage_class_name == storage_class]
         if provisioner == _NO_PROVISIONER:  # volumes that were created by hand may be NFS exports
-            return not members or not all(member.is_reachable_from_any_node for member in members)
-        if storage_class and members and storage_class not in self._provisioners:  # it only pairs claims with volumes
-            return all(member.host_path or member.local for member in members)
+            return not volumes or not all(spec.is_reachable_from_any_node for spec in volumes)
+        if storage_class and volumes and storage_class not in self._provisioners:  # it only pairs claims with volumes
+            return all(spec.host_path or spec.local for spec in volumes)
         return _LOCAL_STORAGE.search(provisioner) is not None
 
 

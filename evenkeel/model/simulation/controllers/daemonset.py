@@ -1,5 +1,8 @@
 """DaemonSets and static pods, which belong to one node.
 
+A `Process` yields each condition that it waits for. In a drain or a rollout, the `yield` gives False if the simulation
+runs out of events before the condition holds.
+
 Source: Kubernetes documentation, "DaemonSet" and "Perform a Rolling Update on a DaemonSet".
 """
 
@@ -50,6 +53,8 @@ class DaemonSetController(NodeBoundController):
 
 
 def _surge(simulation: Simulation, owner: Owner, pods: Sequence[SimulatedPod], at_once: int) -> Process:
+    """For each batch, start a new pod beside each old one, and delete the old pods once the new ones are available."""
+    # The outcome depends on new pods being admitted and scheduled.
     simulation.timeline.awaited.add(owner)
     simulation.timeline.surged.append(owner)
     for start in range(0, len(pods), at_once):

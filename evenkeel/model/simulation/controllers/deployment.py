@@ -1,5 +1,8 @@
 """Deployments, and the other controllers that replace a pod as soon as it is deleted.
 
+A `Process` yields each condition that it waits for. In a drain or a rollout, the `yield` gives False if the simulation
+runs out of events before the condition holds.
+
 Source: Kubernetes documentation, "Deployments" and "ReplicaSet".
 """
 
@@ -105,7 +108,12 @@ def rolling_update(simulation: Simulation, owner: Owner, max_surge: int, max_una
 
 
 def _is_routine(simulation: Simulation, template: SimulatedPod, max_surge: int, max_unavailable: int) -> bool:
-    """Return whether a rolling update is sure to end without an outage, so that it need not be simulated."""
+    """Return whether a rolling update is sure to end without an outage, so that it need not be simulated.
+
+    That needs a workload that is fully known, has only Ready pods, and fails no request when a pod is replaced. Its
+    Services (`backends`) must keep enough pods, and the new pods must be sure to be admitted and scheduled. An
+    `exhaustive` simulation skips nothing.
+    """
     owner = template.owner
     info = next_revision(simulation, template)
     return (
@@ -127,6 +135,7 @@ def _is_routine(simulation: Simulation, template: SimulatedPod, max_surge: int, 
 
 def blue_green_update(simulation: Simulation, owner: Owner) -> Process:
     """Start a complete second set of pods, and delete the old ones when all new ones are available."""
+    # The outcome depends on new pods being admitted and scheduled.
     simulation.timeline.awaited.add(owner)
     simulation.timeline.surged.append(owner)
     new_pods = [simulation.create(pod, next_revision(simulation, pod)) for pod in owner.pods]

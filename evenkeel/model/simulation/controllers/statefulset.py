@@ -1,5 +1,8 @@
 """StatefulSets, whose pods have an identity and are replaced only when the old pod is gone.
 
+A `Process` yields each condition that it waits for. In a drain or a rollout, the `yield` gives False if the simulation
+runs out of events before the condition holds.
+
 Source: Kubernetes documentation, "StatefulSets" and "Force Delete StatefulSet Pods".
 """
 
@@ -22,6 +25,7 @@ class IdentityController(Controller):
     """Recreates a pod under its name once it is gone, and updates one pod at a time. Many operators do the same."""
 
     def on_terminating(self, simulation: Simulation, pod: SimulatedPod) -> None:
+        """Record that a pod on a failed node stays Terminating, and so keeps its replacement from taking its name."""
         if simulation.status(pod).node in simulation.failed_nodes:
             simulation.note(Obstacle(ObstacleKind.POD_IDENTITY, pod))
 
@@ -86,7 +90,8 @@ def _recreate_in_order(simulation: Simulation, pod: SimulatedPod) -> Process:
     may_start = simulation.all_available(predecessors)
     if not may_start():
         simulation.timeline.obstacles.setdefault(pod.owner, Obstacle(ObstacleKind.ORDERED_STARTUP, pod))
-        simulation.timeline.contested = True  # it matters which pod is evicted first
+        # The outcome depends on which pod is evicted first, so other orders must be simulated too.
+        simulation.timeline.contested = True
         yield may_start
     simulation.recreate(pod, name=pod.name)
 

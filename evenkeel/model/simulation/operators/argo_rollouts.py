@@ -78,7 +78,7 @@ def _spec(rollout: CustomResource, read_deployment: DeploymentReader) -> Manifes
 
 
 def _describe(rollout: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]:
-    """Yield the pods of a Rollout."""
+    """Yield a Deployment that stands for the Rollout, with the revision label that Argo Rollouts adds to its pods."""
     spec = _spec(rollout, partial(snapshot.get_object, Deployment, rollout.namespace))
     labels = unstructured.mapping(spec["template"], "metadata.labels") | {REVISION_LABEL: rollout.name}
     metadata = unstructured.mapping(spec["template"], "metadata") | {"labels": labels}

@@ -56,7 +56,10 @@ class CloudNativePG(IdentityController):
         yield from replace_in_turn(simulation, owner, [primary])
 
     def assumption(self, owner: Owner) -> str:
-        """A primary that is evicted before the switchover refuses new connections until the open ones close."""
+        """Return the assumption that clients close idle connections, or "" if the shutdown timeout is short.
+
+        A primary that is evicted before the switchover refuses new connections until the open ones close.
+        """
         shutdown_s = unstructured.integer(owner.resource_spec, "smartShutdownTimeout", SMART_SHUTDOWN_S)
         if shutdown_s <= PROMOTION_S:
             return ""
@@ -64,7 +67,10 @@ class CloudNativePG(IdentityController):
         return f"clients of these CloudNativePG Clusters close their idle connections, {cost}"
 
     def synchronous_standbys(self, owner: Owner) -> tuple[SimulatedPod | None, int]:
-        """The older `minSyncReplicas` does not count: the operator lowers it to the number of Ready replicas."""
+        """Return the primary, and how many standbys in this Cluster must acknowledge each write.
+
+        The older `minSyncReplicas` does not count, because the operator lowers it to the number of Ready replicas.
+        """
         settings = unstructured.mapping(owner.resource_spec, "postgresql.synchronous")
         if settings.get("dataDurability") == "preferred":
             return None, 0
@@ -86,6 +92,7 @@ def _demote(simulation: Simulation, pod: SimulatedPod, promotion_s: float) -> No
     """If the pod is the primary and a replica on a schedulable node is Ready, make them exchange roles."""
     primary = _initial_primary(pod.owner)
     status = simulation.status(pod)
+    # Roles move during a simulation. The pod is the primary now if it has the first primary's Services and budgets.
     if primary is None or (status.backends, status.budgets) != (primary.backends, primary.budgets):
         return
     for candidate in map(simulation.latest, pod.owner.pods):
@@ -102,6 +109,7 @@ def _runs_operator(backend: Backend) -> bool:
 
 
 def _promote(simulation: Simulation, replica: SimulatedPod, primary: SimulatedPod, promotion_s: float) -> Process:
+    """Give the replica the primary's Services and budgets, `promotion_s` seconds after the operator is up."""
     operators = [backend for backend in simulation.cluster.backends if _runs_operator(backend)]
     yield lambda: not operators or any(map(simulation.endpoints.is_up, operators))
     yield simulation.sleep(promotion_s)

@@ -51,7 +51,10 @@ def _describe(config: CustomResource, _snapshot: Snapshot) -> Iterator[Manifest]
 
 
 def _strategy(strategy: Manifest) -> Manifest:
-    """Return the strategy of a Deployment. Unlike there, a bound is 0 if only the other one allows progress."""
+    """Translate a DeploymentConfig's strategy into that of a Deployment.
+
+    If one of maxSurge and maxUnavailable is above 0, the other defaults to 0. Otherwise the default is 25%.
+    """
     if text(strategy, "type") == "Recreate":
         return {"type": "Recreate"}
     given = {name: mapping(strategy, "rollingParams").get(name) for name in ("maxSurge", "maxUnavailable")}

@@ -70,6 +70,7 @@ def _template(section: Manifest, labels: dict[str, str], port: int, defaults: Ma
 
 
 def _node_set_pods(cluster: CustomResource, node_set: Manifest, suffix: str) -> Manifest:
+    """Return the StatefulSet of a node set, which by default prefers separate nodes and has a data volume per pod."""
     labels = _cluster_labels(cluster)
     term = {"labelSelector": {"matchLabels": dict(labels)}, "topologyKey": HOSTNAME_LABEL}
     preferred = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "podAffinityTerm": term}]}
@@ -78,6 +79,7 @@ def _node_set_pods(cluster: CustomResource, node_set: Manifest, suffix: str) -> 
     template = _template(node_set, labels, 9200, {"affinity": {"podAntiAffinity": preferred}})
     claim = unstructured.mapping(next(iter(unstructured.mappings(node_set, "volumeClaimTemplates")), {}), "spec")
     volumes = unstructured.mappings(node_set, "podTemplate.spec.volumes")
+    # A data volume in the pod template replaces the claim.
     has_claim = all(volume.get("name") != DATA_VOLUME for volume in volumes)
     return operands.members(cluster, operands.count(node_set, "count"), template, claim if has_claim else None, suffix)
 
@@ -98,17 +100,17 @@ def _describe_elasticsearch(cluster: CustomResource, snapshot: Snapshot) -> Iter
     }
     if not nodes["master"] or not nodes["data"]:
         raise Unreadable(f"{cluster.reference} has no master or no data nodes")
-    has_other_masters = any(("master" in _roles(node_set)) != ("data" in _roles(node_set)) for node_set in node_sets)
+    has_separate_roles = any(("master" in _roles(node_set)) != ("data" in _roles(node_set)) for node_set in node_sets)
     for node_set in node_sets:
         suffix = f"-es-{unstructured.text(node_set, 'name')}" if len(node_sets) > 1 else ""
-        needs = f"{cluster.name}-es-masters" if has_other_masters and "data" in _roles(node_set) else ""
+        needs = f"{cluster.name}-es-masters" if has_separate_roles and "data" in _roles(node_set) else ""
         yield operands.depending_on(_node_set_pods(cluster, node_set, suffix), needs)
 
     labels = _cluster_labels(cluster)
     majority = nodes["master"] // 2 + 1
     zone_aware = any(_setting(node_set, "cluster.routing.allocation.awareness.attributes") for node_set in node_sets)
     required = (nodes["data"] + 1) // 2 if zone_aware else max(1, nodes["data"] - 1)
-    if has_other_masters:
+    if has_separate_roles:
         masters = operands.service(cluster, "-es-masters", labels | {MASTER_LABEL: "true"}, 9300)
         yield operands.with_quorum(masters, ELASTICSEARCH.name, majority)
     else:

@@ -44,6 +44,7 @@ def _describe(service: KnativeService, snapshot: Snapshot) -> Iterator[Manifest]
         raise Unreadable(f"{service.reference} is for Cloud Run, which does not run it on the nodes of a cluster")
     selector = {"serving.knative.dev/service": service.name}
     spec = msgspec.to_builtins(template.spec)
+    # Knative's queue proxy is not added as a container. Its probe and its drain time become defaults of the first one.
     queue_proxy = {
         "readinessProbe": {"tcpSocket": {"port": 8012}},
         "lifecycle": {"preStop": {"sleep": {"seconds": DRAIN_S}}},

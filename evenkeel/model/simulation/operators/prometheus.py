@@ -36,7 +36,8 @@ def _describe(resource: CustomResource, snapshot: Snapshot) -> Iterator[Manifest
     template = operands.pod_template(labels, resource.spec, container, port)
     claim = unstructured.mapping(resource.spec, "storage.volumeClaimTemplate.spec") or None
     yield operands.members(resource, operands.count(resource.spec, "replicas", 1), template, claim)
-    # The real Service selects all instances in the namespace, but one is no substitute for another.
+    # The real Service selects the pods of all such resources in the namespace, but one is no substitute for another. It
+    # is therefore yielded only for the last resource, and selects only its pods.
     if snapshot.list_in_namespace(type(resource), resource.namespace)[-1].name == resource.name:
         service = operands.service(resource, "", selector, port, headless=True)
         yield service | {"metadata": {"namespace": resource.namespace, "name": f"{product}-operated"}}

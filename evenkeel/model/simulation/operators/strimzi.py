@@ -41,7 +41,10 @@ class Strimzi(IdentityController):
         return LeaderElection(product, product.default_timeout_s, len(owner.pods))
 
     def scaling_remedy(self, owner: Owner) -> str:
-        """Source: Strimzi documentation, "Limitations with static controller quorums"."""
+        """Return advice on how to get more controllers or brokers, or "" for other pods.
+
+        Source: Strimzi documentation, "Limitations with static controller quorums".
+        """
         labels = owner.pods[0].info.labels
         if labels.get("strimzi.io/controller-role") == "true":
             return (
@@ -145,6 +148,11 @@ def _role_labels(roles: list[str]) -> dict[str, str]:
 
 
 def _describe_kafka(kafka: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]:
+    """Yield the Services and budget of a Kafka cluster, and the pods that no KafkaNodePool describes.
+
+    A Service is marked with the number of pods that it needs. Controllers need a majority, which also applies to the
+    brokers if they are the same pods. A cluster without controllers uses ZooKeeper.
+    """
     nodes = _count_nodes(kafka, snapshot)
     section = unstructured.mapping(kafka.spec, "kafka")
     labels = _labels(kafka.name, "kafka")

@@ -26,7 +26,10 @@ class PodFailure:
 
 
 def _disruptions(cluster: Cluster) -> Iterator[PodFailure]:
-    """Yield one pod of each workload and role, and every pod whose position decides the outcome."""
+    """Yield the failure of one Ready pod for each owner and set of Services (`backends`) that select it.
+
+    If one of those Services has no pod to spare, every pod is yielded, because it may then matter which one fails.
+    """
     for owner in cluster.owners:
         seen = set()
         for pod in owner.pods:
@@ -38,7 +41,11 @@ def _disruptions(cluster: Cluster) -> Iterator[PodFailure]:
 
 
 def _is_redundant(pod: SimulatedPod, cluster: Cluster) -> bool:
-    """Return whether the loss of the pod is sure to go unnoticed, so that it need not be simulated."""
+    """Return whether the loss of the pod is sure to go unnoticed, so that it need not be simulated.
+
+    That needs a built-in workload that is fully known, and whose replacement neither fails requests nor preempts a pod.
+    Each of its Services (`backends`) must have a pod to spare, and neither a leader nor unclear replication (`doubt`).
+    """
     owner = pod.owner
     return (
         owner.workload is not None

@@ -1,4 +1,8 @@
-"""Simulates a cluster upgrade: each node is drained and then restarted or replaced, as its pool's provider would."""
+"""Simulates a cluster upgrade: each node is drained and then restarted or replaced, as its pool's provider would.
+
+A `Strategy` upgrades one pool, and a backend is the set of pods behind the same Services. `Perhaps` wraps a disruption
+that need not happen, so that its impact is reported only as possible.
+"""
 
 from __future__ import annotations
 
@@ -49,6 +53,7 @@ class Upgrade:
         simulation.start(self._run(simulation), operation=True)
 
     def _run(self, simulation: Simulation) -> Process:
+        """Upgrade the pools one after another, or in a pessimistic run all at once, and record when that ends."""
         processes = [strategy.run(simulation) for strategy in self.strategies]
         if len(processes) > 1 and simulation.assume_worst():
             processes = [all_at_once(simulation, processes)]
@@ -76,7 +81,8 @@ def _unlucky_orders(cluster: Cluster, upgrade: Upgrade) -> list[Disruption]:
     is_one_by_one = not pools.provided(upgrade.strategies) and all(
         strategy.parallel == 1 for strategy in upgrade.strategies
     )
-    # In a large pool, the other pods of these nodes would take most of the time, and have their own turn anyway.
+    # In a large pool, only the pods of the backend's own workloads are drained. Simulating the other pods would take
+    # most of the time, and their backends get upgrades of their own.
     is_large = len(strategy_of) > SMALL_POOL
     unlucky: dict[Disruption, None] = {}
     for backend in () if is_one_by_one else cluster.backends:
@@ -111,6 +117,11 @@ def _is_unprotected(backend: Backend, deadlines: Iterable[Deadline | None]) -> b
 
 
 def _disruptions(cluster: Cluster) -> Iterator[Disruption]:
+    """Yield the upgrade of all pools, and then each other occasion on which a provider replaces a pool's nodes.
+
+    Karpenter's expiry and consolidation are such occasions. Where the order of the nodes is open, the orders that are
+    worst for each backend are yielded too.
+    """
     if cluster.from_manifests:
         raise NotApplicable("manifests don't show the cluster's nodes")
     strategies = pools.strategies(cluster)
@@ -118,7 +129,8 @@ def _disruptions(cluster: Cluster) -> Iterator[Disruption]:
     for strategy in strategies:
         for occasion, other in strategy.other_occasions().items():
             upgrade = Upgrade((other,), f"{occasion} in NodePool {strategy.pool}", must_finish=False)
-            if other.has_fixed_order or other.parallel > strategy.parallel:  # else only the unlucky orders are worse
+            # With neither a fixed order nor more parallel drains, it is no worse than the upgrade above.
+            if other.has_fixed_order or other.parallel > strategy.parallel:
                 yield Perhaps(upgrade)
             yield from () if other.has_fixed_order else _unlucky_orders(cluster, upgrade)
 

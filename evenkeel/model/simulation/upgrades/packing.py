@@ -42,9 +42,11 @@ class Packing(NamedTuple):
 def pack(
     simulation: Simulation, candidate: NodeInfo, moving: Iterable[SimulatedPod], starting: Sequence[Launch]
 ) -> Packing:
-    """Put the `moving` pods, of the candidate and of cordoned nodes, on the first node that fits, the largest first.
+    """Plan a node for each `moving` pod, the largest first, as if `candidate` were removed. The state is not changed.
 
-    The nodes that are `starting` take what the others don't. The simulation's state is not changed.
+    Each pod goes to the first existing node that fits, or else to one of the nodes that are `starting`. The pods that
+    fit on neither are `homeless`. The last field of the result says whether a pod of the candidate needs a starting
+    node.
     """
     state = simulation.state
     pods = sorted(moving, key=lambda pod: -pod.info.requests.get("cpu", 0))
@@ -69,7 +71,11 @@ def pack(
 
 
 def _add_expected_node(simulation: Simulation, launch: Launch) -> None:
-    """Add the starting node. In the worst case it has room only for its own pods, so that no other drain waits."""
+    """Add a node that is still starting to the state, so that pods can be planned on it.
+
+    In the worst case it has room only for the pods that it was launched for. No other drain then counts on this node
+    and waits for it, so more drains overlap.
+    """
     node = cloud.provision(simulation, launch.like)
     for resource, least in SMALLEST_NODE.items() if simulation.assume_worst() else ():
         needed = sum(pod.info.requests.get(resource, 0) for pod in launch.pods)

@@ -47,7 +47,10 @@ def _strategy(provider: Provider, pool: Pool, cluster: Cluster) -> Strategy:
 
 
 def _with_label_checks(strategy: Strategy, pool: Pool, cluster: Cluster) -> Strategy:
-    """Return the strategy with a caveat for each label that new nodes may lack, and an assumption if unverified."""
+    """Return the strategy with a caveat for each label that pods select and that new nodes may lack.
+
+    If the pool's labels are not known, each other user-defined label that pods select is recorded as an assumption.
+    """
     resource = cluster.karpenter_pools.get(pool.name)
     stated = pool.settings.labels if resource is None else node_templates.stated_labels(resource.spec)
     caveats, assumed = list(strategy.caveats), list(strategy.assumed)

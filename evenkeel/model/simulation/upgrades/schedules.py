@@ -41,6 +41,7 @@ def leave_a_pause(budgets: Sequence[Mapping[str, Any]]) -> bool:
     now = _START
     try:
         for _ in range(MAX_PERIODS):
+            # Skip to the end of the periods that are active now. If all have ended already, this is a pause.
             end = max((_end_of_latest_period(budget, now) for budget in budgets), default=now)
             if end <= now:
                 return True

@@ -25,17 +25,23 @@ class Surge(Strategy):
     cordons_all: bool = False
 
     def with_parallelism(self, parallel: int) -> Self:
+        """Return a copy that drains `parallel` nodes at a time, by a surge or, if it has none, by unavailable nodes."""
         if not self.surge:
             return replace(self, parallel=parallel, unavailable=parallel)
         surge = max(parallel, self.surge) if self.cordons_all else parallel
         return replace(self, parallel=parallel, surge=surge, unavailable=0)
 
     def run(self, simulation: Simulation) -> Process:
+        """Launch the surge nodes, and start each drain as soon as `parallel` and `unavailable` allow it.
+
+        Each drain that ends launches another new node, until there is one for every old node.
+        """
         nodes = self.in_any_order(simulation)
         new_nodes = NewNodes(simulation, nodes, self.start_time_s(simulation))
         for _ in range(self.surge):
             new_nodes.launch()
-        if simulation.assume_worst():  # the drains that need no new node may coincide with the others
+        # In the worst case, even the drains that need no new node wait for the surge, and so coincide with the others.
+        if simulation.assume_worst():
             yield lambda: new_nodes.ready >= min(self.surge, len(nodes))
         drains = Group(simulation)
 
@@ -44,7 +50,7 @@ class Surge(Strategy):
 
         for index, node in enumerate(nodes):
             yield partial(may_drain, index)
-            for old in nodes if self.cordons_all and not index else ():
+            for old in nodes if self.cordons_all and not index else ():  # only before the first drain
                 simulation.state.set_cordoned(old, True)
             drains.start(self._replace(simulation, node, new_nodes))
         yield lambda: not drains.running and new_nodes.ready == len(nodes)

@@ -58,6 +58,10 @@ def _sources(application: Document) -> dict[FieldPath, Manifest]:
 
 
 def _render(repository: Repository, application: Document, field_path: FieldPath, fields: Manifest) -> Rendered:
+    """Render one source of an Application, or return a gap.
+
+    A chart or kustomization that fails still counts as an input, so that it is not audited again by itself.
+    """
     failed = Rendered()
     try:
         source = open_source(repository, application, field_path, fields)

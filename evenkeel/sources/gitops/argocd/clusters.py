@@ -65,7 +65,7 @@ def destination_name(destination: Manifest, context: Context) -> str:
         is_wanted = (_address(cluster.server) == address) if address else (cluster.name == wanted.name)
         if is_wanted:
             return "" if cluster.is_local else cluster.name or address
-    if not context.final:  # a later attempt may have rendered the Secret
+    if not context.final:  # unless this is the last attempt, the caller retries when more objects are rendered
         raise MissingReferenceError("the Secret of its cluster is not in the input")
     return wanted.name or address
 

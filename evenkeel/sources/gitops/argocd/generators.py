@@ -67,6 +67,8 @@ def _list(fields: Manifest, generation: Generation) -> list[Manifest]:
 
 
 def _clusters(fields: Manifest, generation: Generation) -> list[Manifest]:
+    """Return a set of parameters for each selected cluster. Add a gap if none is registered, or one is encrypted."""
+    # Any other resource may still render a cluster's Secret, so make the caller retry until the last attempt.
     if not generation.context.final:
         raise MissingReferenceError("the Secrets of its clusters are not in the input")
     registered = registered_clusters(generation.context)
@@ -91,13 +93,17 @@ def _cluster_parameters(cluster: Cluster) -> Manifest:
 
 
 def _matrix(fields: Manifest, generation: Generation) -> list[Manifest]:
+    """Return each set of parameters of the first generator, combined with each that the second yields for it.
+
+    The fields of the second generator are templates, which are filled in with the parameters of the first.
+    """
     children = mappings(fields, "generators")
     if len(children) != 2:
         raise SourceError("its matrix generator does not have two generators; correct it")
     first_sets = generate(children[0], generation)
     kind = generator_kind(children[1])
     second = mapping(children[1], kind)
-    # The `values` may also use the generator's own parameters, so they are filled in later.
+    # The second generator's `values` may also use its own parameters, so they are left for `generate` to fill in.
     without_values = children[1] | {kind: second | {"values": None}}
     filled = templates.fill(without_values, first_sets, go_template=generation.go_template)
     combined: list[Manifest] = []

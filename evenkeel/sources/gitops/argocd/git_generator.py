@@ -54,6 +54,8 @@ def _select(
     for pattern in (text(entry, "path") for entry in entries if entry.get("exclude") is not True):
         start = repository.resolve(repository.root, _fixed_prefix(pattern))
         found = [path for path in map(repository.label, walk(start)) if matches(path, pattern)]
+        # `locate` raises if `url` is another repository. It needs an existing path to tell, so it gets the first match,
+        # or else the nearest existing directory at or above the start of the pattern.
         existing = next(path for path in (start, *start.parents) if os.path.exists(path))
         checkout.locate(repository, url, found[0] if found and start != repository.root else repository.label(existing))
         selected.update(path for path in found if not any(matches(path, other) for other in excluded))
@@ -100,6 +102,7 @@ def _file_parameters(fields: Manifest, generation: Generation, path: str) -> lis
 
 
 def _path_parameters(fields: Manifest, generation: Generation, directory: str, filename: str = "") -> Manifest:
+    """Return the `path` parameters of a match: nested for Go templates, and otherwise flat, as in `path.basename`."""
     segments = directory.split("/")
     names = {"basename": segments[-1]} | ({"filename": filename} if filename else {})
     names |= {f"{key}Normalized": normalize(name) for key, name in names.items()}

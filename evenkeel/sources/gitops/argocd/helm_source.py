@@ -95,7 +95,11 @@ def _resolve(source: Source, entry: str) -> Path:
 
 
 def _resolve_reference(source: Source, url: str, path: str) -> Path:
-    """An optional file may be absent, so the repository is recognized by the source's URL or by an existing parent."""
+    """Return the file at `path` in the `ref` source at `url`. Raise `SourceError` if that is another repository.
+
+    The URL of the chart's own source is accepted as it is. Any other URL is checked with the nearest path that exists,
+    because an optional values file may be absent.
+    """
     repository = source.repository
     target = repository.resolve(repository.root, path.lstrip("/"))
     if url != text(source.fields, "repoURL"):

@@ -92,7 +92,9 @@ class RabbitMQ(System):
         received: deque[Any] = deque()
         self._channel.basic_qos(0, PREFETCH_COUNT, a_global=False)
         for count in itertools.count():
-            if count % PREFETCH_COUNT == 0:  # the previous consumer is full, so the order is kept
+            # A consumer receives at most `PREFETCH_COUNT` unacknowledged messages. Start the next one only when the
+            # previous one is full, which keeps the messages in order.
+            if count % PREFETCH_COUNT == 0:
                 self._channel.basic_consume(self._name, callback=received.append)
             while not received:
                 self._connection.drain_events(timeout=TIMEOUT_S)

@@ -71,6 +71,10 @@ class Redis(System):
         return self._connection.read_response()
 
     def write(self, number: int) -> None:
+        """Append the number to the list. With `?wait=N`, also wait until N replicas have it.
+
+        Only an error response to RPUSH is a refusal. If too few replicas confirm the write, it may still be stored.
+        """
         push = ("RPUSH", self._key, number)
         try:
             if not self.replicas:

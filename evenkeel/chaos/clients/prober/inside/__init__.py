@@ -87,6 +87,7 @@ def arguments(
     argv = [key, str(round(lasts_s)), resolver, requests]
     for target in targets:
         url = urlsplit(target.url)
+        # A DNS target has the expected address in place of a port.
         argv += [url.scheme, url.hostname or "", target.expect if url.scheme == "dns" else str(url.port)]
     return argv
 

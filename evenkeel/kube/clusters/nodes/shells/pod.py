@@ -85,6 +85,7 @@ class PodShell(Shell):
         try:
             admission.dry_run_pod(self._rest, NAMESPACE, self._manifest(node))
         except RestError as error:
+            # A conflict (409) means that the pod exists already.
             if error.status != 409:
                 raise ClusterError(_explain_rejection(error)) from error
 
@@ -93,6 +94,7 @@ class PodShell(Shell):
         return [node for node in nodes if node.name in node_names]
 
     def disconnect(self) -> None:
+        """Delete the namespace of the node access pods if a run created it, and otherwise only the pods in it."""
         namespace = managed_namespace.find(self._rest, NAMESPACE)
         if managed_namespace.created_by_run(namespace):
             self._rest.delete(PATH)
@@ -119,7 +121,7 @@ class PodShell(Shell):
                 try:
                     self._rest.post(PODS, self._manifest(node))
                 except RestError as error:
-                    # A new namespace has no service account yet.
+                    # Retry if the pod exists by now (409), or if a new namespace has no service account yet.
                     if error.status != 409 and "serviceaccount" not in str(error):
                         raise
                     state = str(error)

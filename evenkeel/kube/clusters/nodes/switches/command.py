@@ -80,6 +80,10 @@ class CommandSwitch(Switch):
         return self._state(node) is InstanceState.TERMINATED
 
     def boot_id(self, node: Node) -> str:
+        """Return the node's boot id, or an empty string while it is off.
+
+        If this process powered the node off and the id can't be read yet, the result is `BOOT_ID_WHILE_BOOTING`.
+        """
         if not self.is_on(node):
             return ""
         try:
@@ -93,6 +97,7 @@ class CommandSwitch(Switch):
         return self._state(node) is InstanceState.RUNNING
 
     def _start(self, node: Node) -> InstanceState:
+        """Run the start command, and return the first stable state other than STOPPED, or raise `ClusterError`."""
         try:
             self._run(self._power.switch_on, node)
         except ClusterError:
@@ -127,13 +132,15 @@ class CommandSwitch(Switch):
         state = self._query(node)
         if state is not InstanceState.NOT_FOUND:
             return state
-        # A stopped instance is not found either when `cluster heal` runs with another account or region.
+        # A wrong account or region also gives NOT_FOUND. Trust it only if this process has stopped the instance itself,
+        # or if the same command finds another running node.
         if node.name not in self._powered_off and not self._finds_other_instance(node):
             raise ClusterError(
                 f"{_describe_instance(node)} was not found by the policy's `state` command, "
                 "and neither was any other running node: check the account and the region that the power commands use"
             )
-        state = self._query(node)  # one response of an eventually consistent API is not enough to give it up
+        # Cloud APIs are eventually consistent, so ask again before treating the instance as terminated.
+        state = self._query(node)
         return InstanceState.TERMINATED if state is InstanceState.NOT_FOUND else state
 
     def _finds_other_instance(self, node: Node) -> bool:

@@ -43,6 +43,7 @@ def parse(result: CommandResult, provider_id: str = "") -> InstanceState | None:
         return InstanceState.NOT_FOUND if _NOT_FOUND_ERROR.search(result.stderr + result.stdout) else None
     output = result.stdout.strip()
     state = next((state for state, pattern in _OUTPUTS if re.search(pattern, output)), InstanceState.STOPPED)
+    # Google Cloud calls a stopped instance terminated, although it can be started again.
     if state is InstanceState.TERMINATED and provider_id.startswith("gce://"):
         return InstanceState.STOPPED
     return state

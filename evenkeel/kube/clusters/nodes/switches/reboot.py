@@ -64,4 +64,4 @@ def read_node_boot_id(machine: Machine) -> str:
     output = machine.check_output(
         "cat /proc/sys/kernel/random/boot_id; sed 's/.*) //' /proc/1/stat", timeout_s=10.0
     ).split()
-    return f"{output[0]}-{output[20]}"
+    return f"{output[0]}-{output[20]}"  # output[20] is the field `starttime` of proc_pid_stat(5)

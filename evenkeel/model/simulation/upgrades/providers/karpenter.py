@@ -1,5 +1,10 @@
 """The NodePools of Karpenter, which replaces nodes that have drifted, have expired or can be consolidated.
 
+A `Process` yields each condition that it waits for. In a drain or a rollout, the `yield` gives False if the simulation
+runs out of events before the condition holds. `assume_worst()` stands for something that may go either way. It is true
+only in the pessimistic runs of a simulation. A strategy's `deadline` comes from the terminationGracePeriod, and
+overrules budgets and pod annotations.
+
 Source: Karpenter documentation, "Disruption".
 """
 
@@ -64,7 +69,11 @@ class Replacement(Strategy):
     successors: Mapping[NodeInfo, NodeInfo] = field(compare=False)
 
     def terminate(self, simulation: Simulation, node: NodeInfo) -> Process:
-        """Drain and delete the node. Pods that tolerate its taint are never evicted, so no budget protects them."""
+        """Drain the node, and delete it if the drain succeeds.
+
+        Pods that tolerate Karpenter's taint are never evicted, so no budget protects them. They stop with the node, and
+        are garbage-collected later.
+        """
         refusal = partial(_annotation_refusal, simulation, self.deadline)
         if (yield from empty(simulation, node, self.deadline, refusal, ignores=_tolerates_disruption)):
             simulation.state.remove_node(node)
@@ -133,6 +142,7 @@ class Drift(Replacement):
         yield lambda: not rotation.chosen
 
     def other_occasions(self) -> Mapping[str, Strategy]:
+        """Return the strategies by which Karpenter also replaces these nodes outside an upgrade, by their name."""
         occasions: dict[str, Strategy] = {}
         if self.expires:
             occasions["Expiry"] = Expiry(
@@ -189,15 +199,18 @@ class Drift(Replacement):
     def _replace(
         self, simulation: Simulation, node: NodeInfo, homeless: Sequence[SimulatedPod], rotation: _Rotation
     ) -> Process:
+        """Cordon the node, launch a new one if some pods fit nowhere else (`homeless`), and then remove the old one."""
         simulation.state.set_cordoned(node, True)
         rotation.chosen.append(node)
         if homeless:
             launch = Launch(self.successors[node], homeless)
             rotation.starting.append(launch)
-            # In a slightly fuller pool, the previous node would have waited for this new one. Both then drain together.
-            is_ready = rotation.unreplaced_at == simulation.now
+            # In the worst case, the previous node was chosen at this same moment and needed no replacement. In a
+            # slightly fuller pool it would have waited for this new node, and both would drain together. Skipping the
+            # wait has the same effect.
+            skips_wait = rotation.unreplaced_at == simulation.now
             rotation.unreplaced_at = None
-            yield simulation.sleep(0 if is_ready else rotation.start_s)
+            yield simulation.sleep(0 if skips_wait else rotation.start_s)
             rotation.starting.remove(launch)
             add_node(simulation, launch.like)
         elif simulation.assume_worst():
@@ -272,12 +285,15 @@ def _refusals(simulation: Simulation, node: NodeInfo) -> Iterator[Obstacle]:
 
 
 def _annotation_refusal(simulation: Simulation, deadline: Deadline | None, pod: SimulatedPod) -> Obstacle | None:
-    """An annotation with a duration only delays the eviction, unless the deadline may come first."""
+    """Return an obstacle if the do-not-disrupt annotation of the pod or its template prevents the eviction, or None.
+
+    A duration as the value only delays the eviction. It counts in the worst case, if it is longer than the deadline.
+    """
     workload = pod.owner.workload
-    for marks in (pod.annotations, workload.template.metadata.annotations if workload else None):
-        protected_s = duration_s((marks or {}).get(DO_NOT_DISRUPT, "")) or 0
+    for pod_annotations in (pod.annotations, workload.template.metadata.annotations if workload else None):
+        protected_s = duration_s((pod_annotations or {}).get(DO_NOT_DISRUPT, "")) or 0
         may_outlast = deadline is not None and protected_s > deadline.seconds_for(pod)
-        if opts_out(marks) or (may_outlast and simulation.assume_worst()):
+        if opts_out(pod_annotations) or (may_outlast and simulation.assume_worst()):
             return Obstacle(ObstacleKind.DO_NOT_DISRUPT, pod)
     return None
 

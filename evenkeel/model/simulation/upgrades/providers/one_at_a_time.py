@@ -27,6 +27,10 @@ class OneAtATime(Strategy):
 
 
 def _upgrade(simulation: Simulation, nodes: Iterator[NodeInfo]) -> Process:
+    """Drain each node, and then restart it or, on a cloud, replace it with a node that is added before the drain.
+
+    If the drain is stuck, the node is only uncordoned. Parallel upgrades take their nodes from the same iterator.
+    """
     for node in nodes:
         is_replaced = cloud.is_cloud_instance(node)
         if is_replaced:
@@ -43,8 +47,10 @@ def _replace(simulation: Simulation, node: NodeInfo) -> Process:
 
 
 def _restart(simulation: Simulation, node: NodeInfo) -> Process:
-    left = (pod for pod in pods_on(node) if simulation.drains_owner(pod.owner))
-    pods = [pod for pod in left if simulation.is_ready(pod) or _is_starting(simulation, pod)]
+    """Restart a drained node. The pods that are still on it, such as those of DaemonSets, stop serving meanwhile."""
+    # The simulation may be narrowed to some workloads. The pods of the others were not drained, and are ignored.
+    remaining = (pod for pod in pods_on(node) if simulation.drains_owner(pod.owner))
+    pods = [pod for pod in remaining if simulation.is_ready(pod) or _is_starting(simulation, pod)]
     for pod in pods:
         simulation.stop_serving(pod, Trigger.NODE_RESTARTED)
     yield simulation.sleep(NODE_RESTART_S)
