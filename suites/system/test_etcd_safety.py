@@ -23,8 +23,9 @@ from evenkeel.kube.snapshot.views.control_plane import API_SERVER, ETCD, flag_va
 )
 def test_recent_backup(control_plane: ControlPlane, snapshot: Snapshot, profile: Profile, expect: Expect) -> None:
     """An etcd backup CronJob (its command or image mentions etcd, and a snapshot, save or backup) or a Velero Schedule
-    must have succeeded within the policy's `etcd.max_backup_age_h`. Without either, the result is unknown, unless the
-    policy states where backups are made. The control is not applicable if a provider runs etcd.
+    must have succeeded within the policy's `etcd.max_backup_age_h`. A Velero Schedule shows only when its last backup
+    started, so the result is unknown if that was recent. It is also unknown without either kind of backup. In both
+    cases, a statement in the policy makes the control pass. The control is not applicable if a provider runs etcd.
     """
     control_plane.nodes  # noqa: B018 - ends the control as not applicable for a managed control plane
     backups: list[tuple[Object, str, str | None]] = [
@@ -40,6 +41,10 @@ def test_recent_backup(control_plane: ControlPlane, snapshot: Snapshot, profile:
         age_s = snapshot.age_s(value)
         max_age_h = profile.etcd.max_backup_age_h
         recent = age_s is not None and age_s <= max_age_h * 3600
+        if recent and isinstance(subject, VeleroSchedule):
+            doubt = "has started a backup, but does not show whether it succeeded; check with `velero backup get`"
+            expect.attested(subject, profile.statements.get("SYS-15"), doubt)
+            continue
         message = f"no successful backup within {max_age_h:g} h; last success: {value or 'none'}"
         expect(subject, recent, message, path=path, value=value)
     if not backups:

@@ -40,7 +40,7 @@ cases:
   passes-last-night:
     taken: 2026-01-11T12:00:00+00:00
 
-  passes-velero:
+  unknown-velero-backup-may-have-failed:
     change:
       CronJob kube-system/nightly: null
     add:
