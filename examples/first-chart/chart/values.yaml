@@ -1,2 +1,2 @@
 readinessProbe:
-  exec: {command: ["true"]}
+  exec: {command: [sh, -c, "exit 0"]}
