@@ -50,8 +50,8 @@ def user_sections(copy: Mapping[str, Any], fault: Fault) -> list[str]:
     """
     generated = document(fault)
     sections = ["steady-state-hypothesis", "rollbacks", "controls", "configuration", "secrets", "runtime"]
-    # With the extension, the method is an action of chaostoolkit-kubernetes. Without it, the method is the call of
-    # Evenkeel, whose arguments the user may freely change.
+    # If the file has an entry named "evenkeel" under `extensions`, its method calls chaostoolkit-kubernetes and must
+    # stay as generated. Otherwise the method calls Evenkeel, and the user may change its arguments.
     if extension(copy) is not None:
         sections.append("method")
     return [name for name in sections if copy.get(name) and copy[name] != generated.get(name)]

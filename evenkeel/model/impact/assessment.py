@@ -93,12 +93,16 @@ def combine_alternatives(alternatives: Sequence[Mapping[str, Impact]]) -> dict[s
 
 
 def _worst_alternative(estimates: Sequence[Estimate]) -> Estimate:
-    """Return the estimate with the worst effect, marked as `possible` if the effect is not the same in every case."""
-    worst = max(estimates, key=lambda estimate: estimate.severity.rank)
-    varies = any(estimate.severity.rank != worst.severity.rank for estimate in estimates)
-    # A system with a leader is down only if the lost pod was the leader, which no variant can decide.
-    varies |= any(estimate.possible and estimate.system for estimate in estimates)
-    return replace(worst, possible=True) if varies and worst.effect is not Effect.UNKNOWN else worst
+    """Return the worst of the estimates that several simulations of one disruption gave.
+
+    The result is marked as `possible` if the simulations disagree about the effect, or if the outage depends on which
+    pod leads a replicated `system`, which no simulation knows. An unknown effect is returned unchanged.
+    """
+    worst = max(estimates, key=lambda estimate: estimate.severity)
+    effects_differ = any(estimate.severity.rank != worst.severity.rank for estimate in estimates)
+    depends_on_leader = any(estimate.possible and estimate.system for estimate in estimates)
+    is_uncertain = effects_differ or depends_on_leader
+    return replace(worst, possible=True) if is_uncertain and worst.effect is not Effect.UNKNOWN else worst
 
 
 def read_timeline(timeline: Timeline, cluster: Cluster, scenario: Scenario, target: str) -> dict[str, Impact]:

@@ -109,7 +109,10 @@ def _lost(nodes: Sequence[NodeInfo], owner: Owner, replicas: int, cluster: Clust
 
 
 def _evictable(owner: Owner, replicas: int) -> int:
-    """Return how many of `replicas` pods the owner's first disruption budget lets a drain evict, or all without one."""
+    """Return how many of `replicas` pods the owner's first disruption budget lets a drain evict.
+
+    Without a valid budget, the result is all of them.
+    """
     with suppress(InvalidValueError):
         for budget in owner.pods[0].budgets:
             return max(0, replicas - desired_healthy(budget.object, replicas))

@@ -64,7 +64,7 @@ def _check_manifests(snapshot: Snapshot, request: Request) -> list[Break]:
 
 
 def _covers(daemon: PodSpec, caller: PodSpec) -> bool:
-    """Return whether the DaemonSet's node selector and required affinity allow every node that the caller's do."""
+    """Return whether the DaemonSet's node selector and required affinity are sure to allow all the caller's nodes."""
     # Nearly every node runs Linux, so that selector excludes none.
     selected = {"kubernetes.io/os": "linux", **(caller.node_selector or {})}
     daemon_affinity, caller_affinity = (
