@@ -328,7 +328,8 @@ class _EnvironmentRun:
         run.experiments += part.experiments
         run.loads += part.loads
         run.problems += part.problems
-        outcome = wording.headline(part).rstrip(".") if part.controls else "none has run"
+        has_run = part.controls or part.passed_tests  # a failed test is recorded as a control
+        outcome = wording.headline(part).rstrip(".") if has_run else "none has run"
         self._outcomes.append((code, f"{title}: {outcome}"))
         self.writer.save()
 
