@@ -41,9 +41,7 @@ def result_text(result: Result) -> str:
         if target.kind == "app" and target.probe:
             lines.append(f"  {'':8} {target.probe}{'' if target.functional else ': reachability only'}")
     lines += [f"  {c.verdict:8} {c.name}: {c.message}" for c in result.checks if c.affects_verdict]
-    lines += [
-        f"  {'not evaluated':8} {c.name}: {c.verdict}, {c.message}" for c in result.checks if not c.affects_verdict
-    ]
+    lines += [f"  {'info':8} {c.name}: {c.verdict}, {c.message}" for c in result.checks if not c.affects_verdict]
     lines += [f"  {s.verdict:8} Prometheus, {s.name}: {s.message}" for s in result.corroboration.observations]
     lines += [f"  {p.since_injection_s:+8.2f} s {p.kind}: {p.what}" for p in result.phases]
     return printable("\n".join(lines))

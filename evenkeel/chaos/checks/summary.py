@@ -39,7 +39,7 @@ class Conclusion(msgspec.Struct, frozen=True):
         record = self.record
         decision = verdict.decide(record)
         records = record, *record.inner  # `inner` has the faults that were nested in this one
-        stop = next((verdict.stop_check(each.stop) for each in records if each.stop), None)
+        stop = next((verdict.stop_check(fault.stop) for fault in records if fault.stop), None)
         replacements = [check.message for check in record.checks if check.name == node_replacement.CHECK_NAME]
         result = replace(
             self.measured,
