@@ -93,12 +93,14 @@ def combine_alternatives(alternatives: Sequence[Mapping[str, Impact]]) -> dict[s
 
 
 def _worst_alternative(estimates: Sequence[Estimate]) -> Estimate:
-    """Return the worst of the estimates that several simulations of one disruption gave.
+    """Return the estimate with the worst effect among several simulations of one disruption.
+
+    Among equal effects, the first simulation gives the duration, because later ones may assume that pods start slowly.
 
     The result is marked as `possible` if the simulations disagree about the effect, or if the outage depends on which
     pod leads a replicated `system`, which no simulation knows. An unknown effect is returned unchanged.
     """
-    worst = max(estimates, key=lambda estimate: estimate.severity)
+    worst = max(estimates, key=lambda estimate: estimate.severity.rank)
     effects_differ = any(estimate.severity.rank != worst.severity.rank for estimate in estimates)
     depends_on_leader = any(estimate.possible and estimate.system for estimate in estimates)
     is_uncertain = effects_differ or depends_on_leader

@@ -131,7 +131,7 @@ def test_lost_is_not_measured_without_a_check_that_answers(chaos: Chaos, value: 
 
 
 def test_the_path_is_relative_to_the_file_of_the_test(chaos: Chaos) -> None:
-    with pytest.raises(pytest.fail.Exception, match=r"calls/conftest\.py::absent: the file has no function"):  # noqa: SIM117
+    with pytest.raises(pytest.fail.Exception, match=r"functions/conftest\.py::absent: the file has no function"):  # noqa: SIM117
         with chaos.journey("conftest.py::absent"):
             pass
 
