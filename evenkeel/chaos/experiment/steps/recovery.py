@@ -16,6 +16,7 @@ from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients import access
+from evenkeel.chaos.context.application import TEMPLATE_KINDS
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.experiment.steps.injection import refresh_evidence
@@ -27,6 +28,7 @@ from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import PASS
 from evenkeel.chaos.safety.heal import heal as heal_journal
 from evenkeel.chaos.safety.journal import RUNNER_ROLE
+from evenkeel.chaos.safety.preflight import read_budgets
 from evenkeel.chaos.safety.rollback import RollbackError
 from evenkeel.kube.clusters.cluster import ClusterError
 
@@ -35,6 +37,7 @@ logger = logging.getLogger("evenkeel.experiments")
 POLL_S = 0.2
 HEALTH_POLL_S = 1.0  # lists of nodes and control-plane pods are large, and take CPU time from the recovery
 ROLLBACK_TIMEOUT_S = 60.0
+BUDGET_SYNC_TIMEOUT_S = 5.0
 # The wait for health is short after an incomplete rollback: the block can't pass any more, and a paused rollout never
 # finishes.
 AFTER_INCOMPLETE_ROLLBACK_S = 20.0
@@ -229,6 +232,7 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
             run.times.healthy = healthy_since
             run.checks += run.injection.victim_nodes.checks()
             _await_shutdowns(run)
+            _await_budgets(run)
             return ""
         # Once the cluster is healthy, the requests have at most `respond_within_s` to recover too.
         deadline = min(started + timeout_s, healthy_since + (experiment.respond_within_s or NEVER))
@@ -276,6 +280,22 @@ def _has_settled(run: ExperimentRun, context: ExperimentContext) -> bool:
     if sum(not pod.metadata.deletion_timestamp for pod in pods) < desired_replicas(workload):
         return False
     return all(map(context.is_lost_to_others, unready)) if unready else not is_rolling_out(workload)
+
+
+def _await_budgets(run: ExperimentRun) -> None:
+    """After a fault on a workload, wait briefly until Kubernetes can compute its namespace's disruption budgets again.
+
+    The rollback deletes the ReplicaSet of the fault's revision. A budget allows no disruption while it selects a pod
+    without a controller, so the next fault would be refused until the last of those pods has been removed.
+    """
+    if run.victim.kind not in TEMPLATE_KINDS or run.is_ending_early:
+        return
+    with suppress(ClusterError):  # the next fault's preflight reports it
+        for _ in attempts(BUDGET_SYNC_TIMEOUT_S, POLL_S):
+            statuses = (budget.status for budget in read_budgets(run.context.rest, run.victim.namespace))
+            conditions = (status.condition("DisruptionAllowed") for status in statuses if status)
+            if not any(condition and condition.reason == "SyncFailed" for condition in conditions):
+                return
 
 
 def _await_shutdowns(run: ExperimentRun) -> None:
