@@ -17,10 +17,14 @@ MAX_S = 400.0
 
 
 def observe(
-    monkeypatch: pytest.MonkeyPatch, experiment: Experiment, cluster_s: float, clients_s: float
+    monkeypatch: pytest.MonkeyPatch,
+    experiment: Experiment,
+    cluster_s: float,
+    clients_s: float,
+    relapse_s: tuple[float, float] = (inf, inf),
 ) -> tuple[float, bool]:
     """Return how long the fault stays in place if the cluster and its clients recover after these seconds, and
-    whether it counts as recovered."""
+    whether it counts as recovered. The probes fail again during the interval `relapse_s`."""
     clock = SimpleNamespace(time=0.0)
     checked = SimpleNamespace(check=lambda: None)
     run = SimpleNamespace(
@@ -38,7 +42,11 @@ def observe(
     monkeypatch.setattr(recovery, "time", SimpleNamespace(sleep=lambda s: setattr(clock, "time", clock.time + s)))
     monkeypatch.setattr(recovery, "refresh_evidence", lambda _: None)
     monkeypatch.setattr(recovery, "has_recovered", lambda *_: clock.time >= cluster_s)
-    monkeypatch.setattr(recovery.Clients, "have_recovered", lambda _: clock.time >= clients_s)
+    monkeypatch.setattr(
+        recovery.Clients,
+        "have_recovered",
+        lambda _: clock.time >= clients_s and not relapse_s[0] <= clock.time < relapse_s[1],
+    )
     recovery.observe(cast("ExperimentRun", run), recovery.Clients(cast("ExperimentRun", run)))
     return clock.time, run.recovered
 
@@ -71,3 +79,10 @@ def test_failing_probes_are_observed_for_a_limited_time_after_the_cluster_has_re
     seconds, recovered = observe(monkeypatch, experiment, cluster_s, clients_s)
     assert seconds == pytest.approx(ends_s, abs=3 * recovery.POLL_S)
     assert recovered == (clients_s < inf)
+
+
+def test_the_users_traffic_is_watched_anew_after_the_probes_have_failed_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    experiment = Experiment(fault="F-04", target="worker", observe_s=(8, MAX_S))
+    monkeypatch.setattr(recovery.Clients, "are_conclusive", lambda self, since: self.run.clock.now() - since >= 10)
+    seconds, _ = observe(monkeypatch, experiment, cluster_s=20, clients_s=20, relapse_s=(25, 40))
+    assert seconds == pytest.approx(50, abs=3 * recovery.POLL_S)

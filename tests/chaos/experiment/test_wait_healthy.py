@@ -6,6 +6,7 @@ from functools import partial
 from types import SimpleNamespace
 from typing import Any, cast
 
+import msgspec
 import pytest
 
 from evenkeel.base.timing.waiting import attempts
@@ -17,8 +18,10 @@ from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
 from evenkeel.chaos.experiment.steps import recovery
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.faults.experiment import Experiment
+from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Check
+from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.rest import RestError
 
 KINDS = {"api-write": "api-write", "app": "app"}
@@ -123,3 +126,24 @@ def test_a_probe_that_falls_silent_after_a_failure_is_named(monkeypatch: pytest.
     run = FakeRun(late=(0.0, 0.0), failed={"app": 101.0})
     monkeypatch.setattr(run, "_succeeded", list)
     assert wait_healthy(run, monkeypatch).endswith(": app")
+
+
+@pytest.mark.parametrize(
+    ("synced_after_s", "waited_s"), [(0.0, 0.0), (3.0, 3.0), (60.0, recovery.BUDGET_SYNC_TIMEOUT_S)]
+)
+def test_a_rollout_ends_once_the_disruption_budgets_can_be_computed_again(
+    synced_after_s: float, waited_s: float, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    run = FakeRun(late=(0.0, 0.0), failed={})
+    run.victim = Victim(kind="Deployment", namespace="shop", name="web")
+    run.context.rest = None
+    settled = run.time + run.experiment.settle_s
+
+    def read_budgets(rest: None, namespace: str) -> list[PodDisruptionBudget]:
+        reason = "SyncFailed" if run.time < settled + synced_after_s else "SufficientPods"
+        status = {"conditions": [{"type": "DisruptionAllowed", "status": "False", "reason": reason}]}
+        return [msgspec.convert({"metadata": {"name": "web"}, "spec": {}, "status": status}, PodDisruptionBudget)]
+
+    monkeypatch.setattr(recovery, "read_budgets", read_budgets)
+    assert not wait_healthy(run, monkeypatch)
+    assert run.time - settled == pytest.approx(waited_s, abs=2 * recovery.POLL_S)

@@ -14,7 +14,7 @@ from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import Change
 from evenkeel.chaos.safety.rollback import resolve
 from evenkeel.kube.clusters.cluster import Cluster
-from tests.chaos.faults.observations import CONTROL_PLANE_NODE, observation_of
+from tests.chaos.faults.observations import observation_of
 
 LEADER = Victim(kind="Process", name="kube-controller-manager", nodes=("master-1",), target="leader-ahead")
 
@@ -27,7 +27,7 @@ def renewal_offset(seconds: int, holder: str = "master-1_a") -> Evidence:
     ("before", "after", "proven"),
     [
         (renewal_offset(0), renewal_offset(3599), True),
-        (renewal_offset(-1), renewal_offset(-3600), True),
+        (renewal_offset(-1), renewal_offset(-3600), False),  # the offset of another target
         (renewal_offset(0), renewal_offset(0), False),
         (renewal_offset(0), renewal_offset(40), False),  # a late renewal, not a wrong clock
         (renewal_offset(0), renewal_offset(3600, "master-2_b"), False),  # another holder
@@ -35,7 +35,7 @@ def renewal_offset(seconds: int, holder: str = "master-1_a") -> Evidence:
     ],
 )
 def test_skew_is_verified_by_the_renew_time_of_the_lease(before: Evidence, after: Evidence, proven: bool) -> None:
-    assert ClockSkew().verify(CONTROL_PLANE_NODE, before, after) is proven
+    assert ClockSkew().verify(LEADER, before, after) is proven
 
 
 def test_every_target_has_its_skew() -> None:

@@ -98,7 +98,7 @@ def observe(run: ExperimentRun, clients: Clients, meanwhile: Callable[[], None] 
     """
     min_s, max_s = run.experiment.observe_s
     progress.report(f"observing the recovery, for up to {max_s:.0f} s")
-    # `NEVER` is infinity, so `min` keeps the first time at which each recovery was seen.
+    # `NEVER` is infinity, so `min` keeps the time at which each recovery began. A relapse resets it.
     probes_recovered_at = NEVER  # on the monotonic clock
     cluster_recovered_after_s = NEVER
     elapsed = -NEVER  # so that there is at least one poll
@@ -112,8 +112,9 @@ def observe(run: ExperimentRun, clients: Clients, meanwhile: Callable[[], None] 
             break
         is_cluster_recovered = elapsed >= min_s and has_recovered(run.fault.observers, run.observed)
         cluster_recovered_after_s = min(cluster_recovered_after_s, elapsed) if is_cluster_recovered else NEVER
-        if is_cluster_recovered and clients.have_recovered():
-            probes_recovered_at = min(probes_recovered_at, run.clock.now())
+        are_probes_recovered = is_cluster_recovered and clients.have_recovered()
+        probes_recovered_at = min(probes_recovered_at, run.clock.now()) if are_probes_recovered else NEVER
+        if are_probes_recovered:
             # The user's own traffic may still fail although the probes succeed. Keep the fault in place until that is
             # decided, because the rollback would cut such an outage short.
             if clients.are_conclusive(probes_recovered_at):

@@ -104,12 +104,11 @@ class ClockSkew(Fault):
         return {f"seconds that the {source} is off": round((reported - datetime.now(UTC)).total_seconds())}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the same process had no offset before and has one of `SKEW_BY_TARGET` now."""
+        """Return whether the same process had no offset before and has that of its target now."""
+        _, offset_s = SKEW_BY_TARGET[victim.target]
         keys = before.keys() & after.keys()
         return bool(keys) and all(
-            abs(before[key]) <= OFFSET_TOLERANCE_S
-            and any(abs(after[key] - skew_s) <= OFFSET_TOLERANCE_S for _, skew_s in SKEW_BY_TARGET.values())
-            for key in keys
+            abs(before[key]) <= OFFSET_TOLERANCE_S and abs(after[key] - offset_s) <= OFFSET_TOLERANCE_S for key in keys
         )
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
