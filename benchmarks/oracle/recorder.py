@@ -18,7 +18,7 @@ from evenkeel.audit.rehearsal import scenarios
 from evenkeel.audit.rehearsal.api import PARALLEL_REQUESTS, RehearsalError
 from evenkeel.audit.rehearsal.control_plane import ControlPlane
 from evenkeel.audit.rehearsal.kubelets import MODE_ANNOTATION, Mode
-from evenkeel.audit.rehearsal.outcome import Disruption, Result
+from evenkeel.audit.rehearsal.outcome import RehearsedDisruption, Result
 from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.timing.waiting import map_in_threads
 
@@ -100,7 +100,7 @@ def add_runs(plane: ControlPlane, recording: Recording, runs: Sequence[Run]) -> 
     """Carry out the runs, each from the plane's checkpoint, and add them to the recording with their outcomes."""
     for number, run in enumerate(runs, start=1):
         started = time.monotonic()
-        result = _rehearse(plane, Disruption(run.scenario, _disrupted_objects(recording, run)))
+        result = _rehearse(plane, RehearsedDisruption(run.scenario, _disrupted_objects(recording, run)))
         outcomes = {service: result.services[service] for service in recording.services}
         affected = {
             service: ObservedImpact(outcome.effect, outcome.reason)
@@ -112,7 +112,7 @@ def add_runs(plane: ControlPlane, recording: Recording, runs: Sequence[Run]) -> 
         progress(f"{recording.name}: {number}/{len(runs)} {run.scenario} {target}, {time.monotonic() - started:.0f} s")
 
 
-def _rehearse(plane: ControlPlane, disruption: Disruption) -> Result:
+def _rehearse(plane: ControlPlane, disruption: RehearsedDisruption) -> Result:
     """Repeat a run once if it ends without a result, so that one timeout does not cost a whole recording."""
     try:
         return scenarios.rehearse(plane, disruption)

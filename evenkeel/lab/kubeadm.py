@@ -12,7 +12,7 @@ import shutil
 
 import yaml
 
-from evenkeel.lab.layout import HOST_API_PORT, LabHome, Node
+from evenkeel.lab.layout import HOST_API_PORT, LabHome, LabNode
 from evenkeel.lab.machines.node import check_output
 from evenkeel.lab.machines.power import Boot
 from evenkeel.lab.timings import Timings
@@ -40,7 +40,7 @@ def create_certificates(boot: Boot) -> None:
     _kubeadm(boot, "init phase certs all")
 
 
-def copy_authorities(first: Node, other: Node) -> None:
+def copy_authorities(first: LabNode, other: LabNode) -> None:
     """Copy the certificate authorities and the service account key to another control-plane node."""
     for name in _SHARED_PKI_FILES:
         target = other.kubernetes / "pki" / name
@@ -54,7 +54,7 @@ def init_control_plane(boot: Boot) -> None:
     _kubeadm(boot, f"init --skip-phases=preflight,wait-control-plane,kubelet-finalize,show-join-command,{later_phases}")
 
 
-def init_worker(boot: Boot, issuer: Boot, node: Node) -> None:
+def init_worker(boot: Boot, issuer: Boot, node: LabNode) -> None:
     """Generate a worker's kubelet configuration, with a client certificate from the control-plane node `issuer`."""
     (node.kubernetes / "pki").mkdir(parents=True, exist_ok=True)
     (node.kubernetes / "manifests").mkdir(exist_ok=True)
@@ -97,7 +97,7 @@ def dns_manifest(boot: Boot, timings: Timings) -> str:
     return yaml.safe_dump_all(documents)
 
 
-def write_kubeconfig(lab: LabHome, first: Node) -> None:
+def write_kubeconfig(lab: LabHome, first: LabNode) -> None:
     """Write the administrator's kubeconfig, with the address of the lab's host proxy as its server."""
     config = yaml.safe_load((first.kubernetes / "admin.conf").read_text())
     config["clusters"][0]["cluster"]["server"] = f"https://127.0.0.1:{HOST_API_PORT}"

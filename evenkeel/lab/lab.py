@@ -16,7 +16,7 @@ from evenkeel.kube.clusters.cluster import (
     Direction,
     ExternalUrls,
     Netem,
-    Node,
+    ProviderNode,
     local_api_probe_interval_s,
 )
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
@@ -43,7 +43,7 @@ class _NamespaceShell(Shell):
     def __init__(self, lab: Lab) -> None:
         self._lab = lab
 
-    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> CommandResult:
+    def run(self, node: ProviderNode, script: str, timeout_s: float = 30.0) -> CommandResult:
         return self._lab.exec(node.name, ["sh", "-c", script], timeout_s)
 
 
@@ -84,10 +84,10 @@ class Lab(Cluster):
             return f"changing a process's clock works on amd64 only, this machine is {architecture()}"
         return ""
 
-    def nodes(self) -> list[Node]:
+    def nodes(self) -> list[ProviderNode]:
         powered_on = {node.name for node in self.spec.nodes if self._boot(node.name)}
         return [
-            Node(
+            ProviderNode(
                 name=node.name,
                 role=node.role,
                 address=node.address,
@@ -186,7 +186,7 @@ class Lab(Cluster):
 
     def _machine(self, name: str) -> Machine:
         node = self.spec.node(name)
-        return Machine(Node(name=name, role=node.role, address=node.address), _NamespaceShell(self))
+        return Machine(ProviderNode(name=name, role=node.role, address=node.address), _NamespaceShell(self))
 
     def link_down(self, node: str) -> None:
         fabric.batch(f"link set {self._port(node, self._require_boot(node))} down")

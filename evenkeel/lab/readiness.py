@@ -11,7 +11,7 @@ from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError
-from evenkeel.lab.layout import Node
+from evenkeel.lab.layout import LabNode
 from evenkeel.lab.spec import LabSpec
 
 _POLL_S = 0.1
@@ -51,7 +51,7 @@ def rounded_now() -> datetime:
     return datetime.now(UTC).replace(microsecond=0)
 
 
-def nodes_missing(rest: Rest, nodes: Sequence[Node], since: datetime) -> list[str]:
+def nodes_missing(rest: Rest, nodes: Sequence[LabNode], since: datetime) -> list[str]:
     """Return the nodes that have not reported Ready since `since`.
 
     Earlier reports don't count, because a lab that is restored from a checkpoint starts with the saved statuses.

@@ -6,20 +6,20 @@ import shutil
 
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab import kubeadm
-from evenkeel.lab.layout import Node
+from evenkeel.lab.layout import LabNode
 from evenkeel.lab.machines import node as machine
 from evenkeel.lab.machines import power
 from evenkeel.lab.spec import LabSpec
 
 
-def wipe(node: Node) -> None:
+def wipe(node: LabNode) -> None:
     """Power the node off and erase its disks. Its boot record stays, so the next boot gets a new number."""
     power.switch_off(node.root)
     for disk in (*node.binds.values(), node.etc):
         shutil.rmtree(disk, ignore_errors=True)
 
 
-def rebuild(spec: LabSpec, node: Node) -> None:
+def rebuild(spec: LabSpec, node: LabNode) -> None:
     """Wipe the node, and join it as a new machine with credentials from another control-plane node.
 
     Raises:

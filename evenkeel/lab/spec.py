@@ -7,7 +7,7 @@ from typing import TypeVar
 
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab.artifacts import Artifacts
-from evenkeel.lab.layout import STATIC_PODS, LabHome, Machine, Node, Topology
+from evenkeel.lab.layout import STATIC_PODS, LabHome, LabNode, Machine, Topology
 from evenkeel.lab.timings import TIMINGS
 
 _MachineT = TypeVar("_MachineT", bound=Machine)
@@ -33,7 +33,7 @@ class LabSpec:
         # The first load balancer initially holds the virtual IP.
         self.balancers = [Machine(home.balancers / f"lb-{n}", n, f"198.18.0.{n + 1}") for n in (1, 2)]
 
-    def node(self, name: str) -> Node:
+    def node(self, name: str) -> LabNode:
         """Return the node with this name, or raise `ClusterError`."""
         return _find_machine("node", name, self.nodes)
 

@@ -16,7 +16,7 @@ from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab import checkpoint, external_etcd, host, kubeadm, monitoring, readiness
 from evenkeel.lab import state as states
 from evenkeel.lab.artifacts import Artifacts, requirements
-from evenkeel.lab.layout import LabHome, Node, Topology
+from evenkeel.lab.layout import LabHome, LabNode, Topology
 from evenkeel.lab.machines import fabric, power
 from evenkeel.lab.machines import node as machine
 from evenkeel.lab.machines.power import Boot
@@ -117,7 +117,7 @@ def _create_cluster(spec: LabSpec, progress: Progress) -> None:
     progress(f"booting {len(spec.nodes)} nodes")
     fabric.create(spec.nodes)
 
-    def prepare_and_boot(node: Node) -> Boot:
+    def prepare_and_boot(node: LabNode) -> Boot:
         machine.prepare(spec, node)
         return machine.power_on(spec, node)
 

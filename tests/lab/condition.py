@@ -16,7 +16,7 @@ from typing import Any
 
 import psutil
 
-from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError, Node
+from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError, ProviderNode
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.lab.machines import fabric
 from evenkeel.lab.machines.node import SERVICES
@@ -72,7 +72,7 @@ def machines(cluster: Cluster) -> Condition:
         state[f"{balancer.name} power"] = balancer.power
         state[f"{balancer.name} proxy"] = "runs" if balancer.serves else "dead"
 
-    def inside(node: Node) -> str:
+    def inside(node: ProviderNode) -> str:
         return cluster.exec(node.name, ["sh", "-c", NODE], timeout_s=10.0).stdout if node.power == "on" else ""
 
     nodes = cluster.nodes()

@@ -15,7 +15,7 @@ import yaml
 
 from evenkeel.audit.fixing import yaml_nodes, yaml_style
 from evenkeel.audit.fixing.model import EditError
-from evenkeel.audit.fixing.yaml_nodes import Node, column, line_end, line_start
+from evenkeel.audit.fixing.yaml_nodes import YamlNode, column, line_end, line_start
 from evenkeel.kube.kubernetes_yaml import load_documents
 
 _LEADING_KEYS = ("replicas", "minReplicas")  # by convention, these come before the long parts of a spec
@@ -76,7 +76,7 @@ class _Editor:
     text: str
     style: yaml_style.Style
 
-    def update(self, node: Node, key: Node | None, old: Any, new: Any) -> Iterator[_Splice]:
+    def update(self, node: YamlNode, key: YamlNode | None, old: Any, new: Any) -> Iterator[_Splice]:
         """Yield the splices that change the data at `node` from `old` to `new`, entry by entry where possible."""
         if old == new:
             return
@@ -93,15 +93,15 @@ class _Editor:
         else:
             yield from self._replace(node, key, new)
 
-    def _can_update(self, node: Node, old: dict[Any, Any], new: dict[Any, Any]) -> bool:
+    def _can_update(self, node: YamlNode, old: dict[Any, Any], new: dict[Any, Any]) -> bool:
         """Return whether each key that has to go is on lines of its own."""
         removable = {key.text for key, _ in node.pairs if node.is_block and self._starts_line(key)}
         return bool(new) and old.keys() - new.keys() <= removable
 
-    def _starts_line(self, node: Node) -> bool:
+    def _starts_line(self, node: YamlNode) -> bool:
         return not self.text[line_start(self.text, node.start) : node.start].strip()
 
-    def _update_mapping(self, node: Node, old: dict[Any, Any], new: dict[Any, Any]) -> Iterator[_Splice]:
+    def _update_mapping(self, node: YamlNode, old: dict[Any, Any], new: dict[Any, Any]) -> Iterator[_Splice]:
         """Yield the splices (replacements of text) that turn the mapping at `node` from `old` into `new`.
 
         Existing keys are updated or removed in place. New keys are appended, except for `_LEADING_KEYS`, which go first
@@ -126,17 +126,17 @@ class _Editor:
             return _Splice(0, end + len(self.style.newline), "")
         return _Splice(line_end(self.text, start - 1), end, "")
 
-    def _insert_before(self, key: Node, entries: dict[str, Any]) -> _Splice:
+    def _insert_before(self, key: YamlNode, entries: dict[str, Any]) -> _Splice:
         """Insert entries before a key, and before the comments that describe it."""
         start = line_start(self.text, key.start)
         while start and self.text[line_start(self.text, start - 1) : start].lstrip().startswith("#"):
             start = line_start(self.text, start - 1)
         return _Splice(start, start, self.style.block(entries, column(self.text, key.start)) + self.style.newline)
 
-    def _last_line_end(self, node: Node) -> int:
+    def _last_line_end(self, node: YamlNode) -> int:
         return line_end(self.text, node.end)
 
-    def _append(self, node: Node, entries: dict[Any, Any] | list[Any]) -> Iterator[_Splice]:
+    def _append(self, node: YamlNode, entries: dict[Any, Any] | list[Any]) -> Iterator[_Splice]:
         """Yield the splices (replacements of text) that add `entries` at the end of a mapping or list, in its style.
 
         In block style, they follow the last entry and any comments that are indented below it. In brackets, each gets a
@@ -162,7 +162,7 @@ class _Editor:
             formatted = self.style.json_lines(value, len(margin)) if as_lines else self.style.inline(value)
             yield _Splice(node.children[-1].end, node.children[-1].end, separator + prefix + formatted)
 
-    def _replace_literal(self, node: Node, new: str) -> _Splice:
+    def _replace_literal(self, node: YamlNode, new: str) -> _Splice:
         """Return the splice that replaces the lines of a `|` string, and keeps their indentation."""
         start = line_end(self.text, node.start)
         first_line = re.search(r"\n( *)\S", self.text[start : node.end])
@@ -171,7 +171,7 @@ class _Editor:
         lines = (first_line[1] + line if line else "" for line in new.rstrip("\n").split("\n"))
         return _Splice(start, self._last_line_end(node), "".join(self.style.newline + line for line in lines))
 
-    def _replace(self, node: Node, key: Node | None, new: Any) -> Iterator[_Splice]:
+    def _replace(self, node: YamlNode, key: YamlNode | None, new: Any) -> Iterator[_Splice]:
         """Yield the splices (replacements of text) that replace the whole value at `node` with `new`.
 
         Under a `key`, a mapping or list with entries is written as an indented block, unless the old value had entries

@@ -13,7 +13,7 @@ from evenkeel.audit.fixing.model import EditError
 
 
 @dataclass
-class Node:
+class YamlNode:
     """A node from the offset `start` up to `end`, without the comments and blank lines that follow it.
 
     `kind` is "mapping", "sequence", "scalar" or "alias". `style` is "flow" for a collection in brackets, and the
@@ -25,10 +25,10 @@ class Node:
     end: int
     style: str = ""
     text: str = ""
-    children: list[Node] = field(default_factory=list)
+    children: list[YamlNode] = field(default_factory=list)
 
     @property
-    def pairs(self) -> list[tuple[Node, Node]]:
+    def pairs(self) -> list[tuple[YamlNode, YamlNode]]:
         """The keys and values of a mapping."""
         return list(zip(self.children[::2], self.children[1::2], strict=True))
 
@@ -37,14 +37,14 @@ class Node:
         """Whether this is a collection without brackets."""
         return bool(self.children) and self.style != "flow"
 
-    def walk(self) -> Iterator[Node]:
+    def walk(self) -> Iterator[YamlNode]:
         """Yield this node and all below it."""
         yield self
         for child in self.children:
             yield from child.walk()
 
 
-def parse(text: str) -> Node | None:
+def parse(text: str) -> YamlNode | None:
     """Return the root of the first document, or None if the text has only comments.
 
     Raises:
@@ -59,15 +59,15 @@ def parse(text: str) -> Node | None:
     return root if root is not None and root.end > root.start else None
 
 
-def _build(text: str, event: Any, stream: Iterator[Any]) -> Node:
+def _build(text: str, event: Any, stream: Iterator[Any]) -> YamlNode:
     """Return the node that starts with the parser's `event`. The events of its children are taken from `stream`."""
     start, end = event.start_mark.index, event.end_mark.index
     if isinstance(event, events.AliasEvent):
-        return Node("alias", start, end)
+        return YamlNode("alias", start, end)
     if isinstance(event, events.ScalarEvent):
-        return Node("scalar", start, start + len(text[start:end].rstrip()), event.style or "", event.value)
+        return YamlNode("scalar", start, start + len(text[start:end].rstrip()), event.style or "", event.value)
     kind = "mapping" if isinstance(event, events.MappingStartEvent) else "sequence"
-    node = Node(kind, start, end, "flow" if event.flow_style else "")
+    node = YamlNode(kind, start, end, "flow" if event.flow_style else "")
     while not isinstance(event := next(stream), events.CollectionEndEvent):
         child = _build(text, event, stream)
         if child.start == child.end and kind == "mapping" and len(node.children) % 2:

@@ -69,7 +69,7 @@ def detect(text: str) -> Style:
     return Style(mapping_indent, dash_indent, newline)
 
 
-def entry_column(text: str, node: yaml_nodes.Node) -> int:
+def entry_column(text: str, node: yaml_nodes.YamlNode) -> int:
     """Return the column of the keys or dashes of a collection in block style."""
     first = node.children[0].start
     if node.kind == "mapping":

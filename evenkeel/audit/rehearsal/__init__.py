@@ -12,7 +12,9 @@ Read `runner.py` first: its class `Rehearsal` runs all of these steps. The parts
         plane.start_controllers()                         # returns when all pods are placed and started
         snapshot = plane.snapshot()
         plane.checkpoint()
-        for disruption in (Disruption(Scenario.DRAIN, ("a1",)), Disruption(Scenario.ZONE, ("a1", "a2"))):
+        drain = RehearsedDisruption(Scenario.DRAIN, ("a1",))
+        zone_failure = RehearsedDisruption(Scenario.ZONE, ("a1", "a2"))
+        for disruption in (drain, zone_failure):
             result = scenarios.rehearse(plane, disruption)   # starts from the checkpoint
             print(result.services["shop/web"].effect)
 """

@@ -17,7 +17,7 @@ from dataclasses import dataclass, field
 from msgspec.structs import replace
 
 from evenkeel.audit.rehearsal.copying import workload_reference
-from evenkeel.audit.rehearsal.outcome import Disruption, Need, RehearsedImpact, Result
+from evenkeel.audit.rehearsal.outcome import Need, RehearsedDisruption, RehearsedImpact, Result
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import (
     Basis,
@@ -36,7 +36,7 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.snapshot import Snapshot
 
 _NODE_FAILURES = (Scenario.NODE, Scenario.ZONE, Scenario.SPOT)
-Observation = tuple[Disruption, RehearsedImpact]
+Observation = tuple[RehearsedDisruption, RehearsedImpact]
 
 
 @dataclass(frozen=True)
@@ -45,7 +45,7 @@ class Difference:
 
     row: str
     estimate: Cell
-    disruption: Disruption
+    disruption: RehearsedDisruption
     outcome: RehearsedImpact
 
 
@@ -103,7 +103,7 @@ class _Source:
                     priority = pod.spec.priority or 0
                     self._highest_priority[node] = max(priority, self._highest_priority.get(node, priority))
 
-    def all_rehearsed(self, row: Row, scenario: Scenario, disruptions: Sequence[Disruption]) -> bool:
+    def all_rehearsed(self, row: Row, scenario: Scenario, disruptions: Sequence[RehearsedDisruption]) -> bool:
         """Return whether the disruptions cover every way in which `scenario` can hit the service of `row`.
 
         For a pod failure or a rollout, that takes each of its workloads. Spot reclamation and an upgrade have only one
@@ -125,7 +125,7 @@ class _Source:
             return labels.issuperset(f"Zone {self._nodes[node].zone}" for node in nodes if self._nodes[node].zone)
         return labels.issuperset(f"Node {node}" for node in nodes)
 
-    def may_resolve(self, disruption: Disruption, outcome: RehearsedImpact) -> bool:
+    def may_resolve(self, disruption: RehearsedDisruption, outcome: RehearsedImpact) -> bool:
         """Return whether the pod that is stuck in the copy waits for something that the source's cloud would do.
 
         That is to add a node or to delete a failed one. In an upgrade, any cloud or autoscaler is assumed to help,
@@ -138,7 +138,7 @@ class _Source:
             and (adds_nodes or outcome.need in self._provided)
         )
 
-    def stops_control_plane(self, disruption: Disruption) -> bool:
+    def stops_control_plane(self, disruption: RehearsedDisruption) -> bool:
         """Return whether the source would lose half of its control-plane nodes, which the copy does not notice."""
         lost = self._control_plane.intersection(disruption.targets) if disruption.scenario in _NODE_FAILURES else ()
         return bool(lost) and 2 * len(lost) >= len(self._control_plane)
@@ -213,7 +213,7 @@ def _without_lasting_effect(outcome: RehearsedImpact) -> RehearsedImpact:
 
 
 def _refuted(
-    row: Row, cell: Cell, disruption: Disruption, outcome: RehearsedImpact, observations: list[Observation]
+    row: Row, cell: Cell, disruption: RehearsedDisruption, outcome: RehearsedImpact, observations: list[Observation]
 ) -> Cell:
     """Return the cell of an outcome that is worse than estimated. It has no duration, because none was measured."""
     by_target = cell.by_target
@@ -240,7 +240,7 @@ def _refuted(
     )
 
 
-def _cause(row: Row, disruption: Disruption, outcome: RehearsedImpact) -> Cause:
+def _cause(row: Row, disruption: RehearsedDisruption, outcome: RehearsedImpact) -> Cause:
     effect = "lost some of its Ready pods" if outcome.effect is Effect.PART else "lost all of its Ready pods"
     what = f"in the rehearsal with {disruption.label}: {outcome.reason}" if outcome.reason else ""
     return Cause(

@@ -18,7 +18,7 @@ _NOUNS = {
 }
 
 
-class Disruption(Struct, frozen=True):
+class RehearsedDisruption(Struct, frozen=True):
     """A scenario and its targets.
 
     | scenario | `targets` |
@@ -76,7 +76,7 @@ class RehearsedImpact(Struct, frozen=True, kw_only=True, omit_defaults=True):
 class Result(Struct, frozen=True, kw_only=True):
     """The outcomes of one disruption. Whatever had no Ready pod before it is omitted, unless it is blocked."""
 
-    disruption: Disruption
+    disruption: RehearsedDisruption
     services: dict[str, RehearsedImpact]  # by `namespace/name`
     workloads: dict[str, RehearsedImpact]  # by top-level owner, such as `Deployment shop/web`
     nodes_left: Sequence[str] = ()  # the targets that an upgrade has not replaced

@@ -10,7 +10,7 @@ from itertools import chain, zip_longest
 from evenkeel.audit.rehearsal import DEFAULT_LIMIT
 from evenkeel.audit.rehearsal.api import RehearsalError
 from evenkeel.audit.rehearsal.copying import workload_reference
-from evenkeel.audit.rehearsal.outcome import Disruption
+from evenkeel.audit.rehearsal.outcome import RehearsedDisruption
 from evenkeel.audit.rehearsal.scenarios.rollout import Restartable, rolls_out
 from evenkeel.base.result.matrix import Effect, Matrix, Scenario
 from evenkeel.base.wording import did_you_mean, join_truncated
@@ -61,7 +61,7 @@ class Selection:
 class Plan:
     """The disruptions to rehearse, in order, and the number of others that the limit left out."""
 
-    disruptions: Sequence[Disruption]
+    disruptions: Sequence[RehearsedDisruption]
     omitted: int = 0
 
 
@@ -90,12 +90,12 @@ def make_plan(snapshot: Snapshot, matrix: Matrix, selection: Selection, excluded
     return Plan([*named, *chosen], omitted=count - len(chosen))
 
 
-def _named(snapshot: Snapshot, selection: Selection) -> Iterator[Disruption]:
+def _named(snapshot: Snapshot, selection: Selection) -> Iterator[RehearsedDisruption]:
     nodes = {node.name: node for node in snapshot.list_objects(Node)}
     for scenario, entries in ((Scenario.DRAIN, selection.drains), (Scenario.NODE, selection.nodes)):
         for entry in entries:
             names = tuple(dict.fromkeys(_existing("node", name, nodes) for name in entry.split(",")))
-            yield Disruption(scenario, names, f"Node {', '.join(names)}")
+            yield RehearsedDisruption(scenario, names, f"Node {', '.join(names)}")
     for zone in selection.zones:
         yield _zone_failure(snapshot, _existing("zone", zone, {node.zone for node in nodes.values() if node.zone}))
     workloads = _restartable(snapshot)
@@ -105,7 +105,7 @@ def _named(snapshot: Snapshot, selection: Selection) -> Iterator[Disruption]:
             if "/".join(workload.key) == name:
                 if not rolls_out(workload):
                     raise RehearsalError(f"{workload.reference} does not roll out: it is paused, or uses OnDelete")
-                yield Disruption(Scenario.ROLLOUT, (workload.reference,), workload.reference)
+                yield RehearsedDisruption(Scenario.ROLLOUT, (workload.reference,), workload.reference)
     ready_pods = {"/".join(pod.key): pod for pod in snapshot.list_objects(Pod) if pod.ready}
     for name in selection.pods:
         yield _pod_kill(snapshot, ready_pods[_existing("Ready pod", name, ready_pods)])
@@ -117,7 +117,9 @@ def _existing(what: str, name: str, names: Collection[str]) -> str:
     return name
 
 
-def _ranked(snapshot: Snapshot, matrix: Matrix, scenario: Scenario, excluded: Collection[str]) -> list[Disruption]:
+def _ranked(
+    snapshot: Snapshot, matrix: Matrix, scenario: Scenario, excluded: Collection[str]
+) -> list[RehearsedDisruption]:
     """Return the possible disruptions of a scenario, with those that are most worth rehearsing first.
 
     A disruption scores a point for each service whose estimated worst case it is, or two if that service would be
@@ -136,7 +138,7 @@ def _ranked(snapshot: Snapshot, matrix: Matrix, scenario: Scenario, excluded: Co
     pod_counts = Counter(pod.spec.node_name for pod in pods)
     pod_counts.update(workload_reference(snapshot, pod) for pod in pods)
 
-    def rank(disruption: Disruption) -> tuple[int, int, str]:
+    def rank(disruption: RehearsedDisruption) -> tuple[int, int, str]:
         pod_count = sum(pod_counts[target] for target in disruption.targets)
         return -scores[disruption.label], -pod_count, disruption.label
 
@@ -144,31 +146,31 @@ def _ranked(snapshot: Snapshot, matrix: Matrix, scenario: Scenario, excluded: Co
     return sorted((candidate for candidate in candidates if candidate.label not in excluded), key=rank)
 
 
-def _candidates(snapshot: Snapshot, matrix: Matrix, scenario: Scenario) -> list[Disruption]:
+def _candidates(snapshot: Snapshot, matrix: Matrix, scenario: Scenario) -> list[RehearsedDisruption]:
     """Return the disruptions that `scenario` can cause in this cluster, such as one for each Ready node or zone."""
     nodes = [node for node in snapshot.list_objects(Node) if node.ready]
     in_matrix = {reference for row in matrix.rows if row.cells for reference in row.workloads}
     match scenario:
         case Scenario.DRAIN | Scenario.NODE:
-            return [Disruption(scenario, (node.name,), f"Node {node.name}") for node in nodes]
+            return [RehearsedDisruption(scenario, (node.name,), f"Node {node.name}") for node in nodes]
         case Scenario.ZONE:
             zones = {node.zone for node in nodes if node.zone}
             return [_zone_failure(snapshot, zone) for zone in zones] if len(zones) > 1 else []
         case Scenario.SPOT:
             spot_nodes = tuple(node.name for node in nodes if cloud.is_spot(NodeInfo(node)))
-            return [Disruption(scenario, spot_nodes, "all spot nodes")] if spot_nodes else []
+            return [RehearsedDisruption(scenario, spot_nodes, "all spot nodes")] if spot_nodes else []
         case Scenario.UPGRADE:
             return _upgrades(snapshot, nodes)
         case Scenario.ROLLOUT:
             references = in_matrix & {workload.reference for workload in _restartable(snapshot) if rolls_out(workload)}
-            return [Disruption(scenario, (reference,), reference) for reference in references]
+            return [RehearsedDisruption(scenario, (reference,), reference) for reference in references]
         case Scenario.POD:
             pods = {workload_reference(snapshot, pod): pod for pod in snapshot.list_objects(Pod) if pod.ready}
             return [_pod_kill(snapshot, pod) for reference, pod in pods.items() if reference in in_matrix]
     return []
 
 
-def _upgrades(snapshot: Snapshot, nodes: Sequence[Node]) -> list[Disruption]:
+def _upgrades(snapshot: Snapshot, nodes: Sequence[Node]) -> list[RehearsedDisruption]:
     """Return the one upgrade that can be rehearsed, or none.
 
     If Karpenter's NodePools have nodes, it replaces those. Otherwise all nodes are drained in turn, unless a known
@@ -182,16 +184,16 @@ def _upgrades(snapshot: Snapshot, nodes: Sequence[Node]) -> list[Disruption]:
         return []
     else:
         label = "all nodes"
-    return [Disruption(Scenario.UPGRADE, tuple(sorted(node.name for node in nodes)), label)]
+    return [RehearsedDisruption(Scenario.UPGRADE, tuple(sorted(node.name for node in nodes)), label)]
 
 
-def _zone_failure(snapshot: Snapshot, zone: str) -> Disruption:
+def _zone_failure(snapshot: Snapshot, zone: str) -> RehearsedDisruption:
     names = tuple(node.name for node in snapshot.list_objects(Node) if node.zone == zone)
-    return Disruption(Scenario.ZONE, names, f"Zone {zone}")
+    return RehearsedDisruption(Scenario.ZONE, names, f"Zone {zone}")
 
 
-def _pod_kill(snapshot: Snapshot, pod: Pod) -> Disruption:
-    return Disruption(Scenario.POD, ("/".join(pod.key),), workload_reference(snapshot, pod))
+def _pod_kill(snapshot: Snapshot, pod: Pod) -> RehearsedDisruption:
+    return RehearsedDisruption(Scenario.POD, ("/".join(pod.key),), workload_reference(snapshot, pod))
 
 
 def _restartable(snapshot: Snapshot) -> list[Restartable]:

@@ -14,7 +14,7 @@ from evenkeel.audit.rehearsal.copying import workload_reference
 from evenkeel.audit.rehearsal.exclusions import find_exclusions
 from evenkeel.audit.rehearsal.kubelets import MAX_DELAY_S, Pace
 from evenkeel.audit.rehearsal.matrix import Comparison, apply_results
-from evenkeel.audit.rehearsal.outcome import Disruption, Need, Result
+from evenkeel.audit.rehearsal.outcome import Need, RehearsedDisruption, Result
 from evenkeel.audit.rehearsal.plan import Selection, make_plan
 from evenkeel.audit.rehearsal.scenarios.drift import Rotation
 from evenkeel.base.profile import Profile
@@ -105,12 +105,12 @@ class Rehearsal:
                 continue
             yield f"the upgrade of node pool {strategy.pool} keeps its estimate: {reason}"
 
-    def check_target(self, disruption: Disruption) -> None:
+    def check_target(self, disruption: RehearsedDisruption) -> None:
         """Raise `RehearsalError` if the disruption targets a workload that differs from the source in the copy."""
         if reason := self.exclusions.get(disruption.label):
             raise RehearsalError(reason)
 
-    def unobserved_workloads(self, disruption: Disruption) -> list[str]:
+    def unobserved_workloads(self, disruption: RehearsedDisruption) -> list[str]:
         """Return the excluded workloads with a pod on a disrupted node. The rehearsal says nothing about them."""
         nodes = set(disruption.targets)
         pods = (pod for pod in self.snapshot.list_objects(Pod) if pod.spec.node_name in nodes)

@@ -76,7 +76,7 @@ class Scope(Section, frozen=True, dict=True):
         return matches_any_glob(namespace, self.system)
 
 
-class Disruption(Section, frozen=True):
+class DisruptionScope(Section, frozen=True):
     """The contexts and namespaces, as globs, that faults may disrupt. The lab may always be disrupted."""
 
     contexts: tuple[str, ...] = ()
@@ -566,7 +566,7 @@ class Profile(Section, frozen=True):
     serverless: Serverless = Serverless()
     lifecycle: Lifecycle = Lifecycle()
     scope: Scope = Scope()
-    disruption: Disruption = Disruption()
+    disruption: DisruptionScope = DisruptionScope()
     stop: Stop = Stop()
     addresses: Mapping[Annotated[str, Meta(pattern=r"^\w+$")], Annotated[str, Meta(pattern=TEMPLATE)]] = {}
     """Environment variables for your journeys, locustfile and tests. `shop/web` becomes the URL of that Service. Within

@@ -45,7 +45,7 @@ class DisruptionKind(StrEnum):
 
 
 @dataclass(eq=False)
-class Disruption:
+class ObservedDisruption:
     """One event in the cluster, with the pods that it took out of service."""
 
     kind: DisruptionKind
@@ -80,7 +80,7 @@ class Disruption:
 
 def find_disruptions(
     episodes: Iterable[NodeEpisode], losses: Iterable[PodLoss], detection_s: float
-) -> list[Disruption]:
+) -> list[ObservedDisruption]:
     """Group the node episodes and pod losses into disruptions, and return them in the order of their start.
 
     An episode is a period in which a node was out of service, and a loss is a pod that went out of service. Each
@@ -88,7 +88,7 @@ def find_disruptions(
     of one rollout form one disruption, and any other loss is a disruption of its own. `detection_s` is how long
     Kubernetes may take to notice a failed node.
     """
-    by_node: dict[str, list[Disruption]] = defaultdict(list)
+    by_node: dict[str, list[ObservedDisruption]] = defaultdict(list)
     for episode in episodes:
         if not episode.planned:
             kind = DisruptionKind.NODE_FAILURE
@@ -97,8 +97,10 @@ def find_disruptions(
         else:
             kind = DisruptionKind.DRAIN
         lead_s = 0.0 if episode.planned else detection_s + SETTLE_S
-        by_node[episode.node].append(Disruption(kind, f"Node {episode.node}", episode.began.since, episode, lead_s))
-    others: dict[tuple[str, ...], Disruption] = {}
+        by_node[episode.node].append(
+            ObservedDisruption(kind, f"Node {episode.node}", episode.began.since, episode, lead_s)
+        )
+    others: dict[tuple[str, ...], ObservedDisruption] = {}
     for loss in losses:
         newest_first = reversed(by_node.get(loss.node, ()))
         disruption = next((candidate for candidate in newest_first if _took(candidate.episode, loss)), None)
@@ -114,7 +116,7 @@ def find_disruptions(
                 else:
                     kind = DisruptionKind.UNREADY
                 target, instance = f"Pod {loss.pod} on {loss.node}", loss.uid
-            disruption = others.setdefault((kind, target, instance), Disruption(kind, target, loss.began.since))
+            disruption = others.setdefault((kind, target, instance), ObservedDisruption(kind, target, loss.began.since))
         disruption.losses.append(loss)
     of_nodes = (disruption for disruptions in by_node.values() for disruption in disruptions)
     return sorted([*of_nodes, *others.values()], key=lambda disruption: disruption.start)
@@ -140,14 +142,14 @@ def _took(episode: NodeEpisode | None, loss: PodLoss) -> bool:
 class Causes:
     """Finds the disruptions behind the outages of one service."""
 
-    def __init__(self, disruptions: Sequence[Disruption], service: str, needs: Collection[str]) -> None:
+    def __init__(self, disruptions: Sequence[ObservedDisruption], service: str, needs: Collection[str]) -> None:
         """Prepare the search for `service`. `needs` are the services that it depends on, directly or indirectly."""
         losses = [(disruption, loss) for disruption in disruptions for loss in disruption.losses]
         self._own = [(disruption, loss) for disruption, loss in losses if loss.service == service]
         self._needed = [(disruption, loss) for disruption, loss in losses if loss.service in needs]
         self._nodes = [(disruption, disruption.episode) for disruption in disruptions if disruption.episode is not None]
 
-    def of(self, outage: Interval) -> tuple[Disruption, ...]:
+    def of(self, outage: Interval) -> tuple[ObservedDisruption, ...]:
         """Return the causes of an outage, judged by time; none if nothing happened near it.
 
         The first of these rules that finds something decides:

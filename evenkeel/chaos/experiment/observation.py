@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.checks.attribution import Disruption, find_disruptions
+from evenkeel.chaos.checks.attribution import ObservedDisruption, find_disruptions
 from evenkeel.chaos.checks.history import client_keys, judging_keys
 from evenkeel.chaos.checks.series import OutageSeries
 from evenkeel.chaos.clients.outages import (
@@ -77,7 +77,7 @@ class ObservingClients(BlockClients):
     def __init__(self, run: ExperimentRun, plan: ObservationPlan) -> None:
         super().__init__(run)
         self.plan = plan
-        self.disruptions: Sequence[Disruption] = ()
+        self.disruptions: Sequence[ObservedDisruption] = ()
         self._follower = Follower(Rest.for_cluster(plan.cluster), ClusterHistory(plan.selectors), nodes=plan.sees_nodes)
         self._prober: Prober | None = None
         self._pods: Supervisor | None = None

@@ -22,7 +22,7 @@ from evenkeel.chaos.experiment.steps import admission, consent, injection, prepa
 from evenkeel.chaos.faults import experiment
 from evenkeel.chaos.faults.catalogue import fault as find
 from evenkeel.chaos.faults.changes.observed import ObservedChange
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.experiment import Experiment, UnknownExperimentError
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.files import custom
@@ -113,7 +113,7 @@ def without_fault(name: str, settings: Settings, permissions: tuple[Permission, 
     change = ObservedChange()
     change.id, change.finish = name, None
     change.requirements = Requirements(permissions=permissions)
-    change.disruption = Disruption(only_pods=True)
+    change.disruption = FaultDisruption(only_pods=True)
     settings = msgspec.structs.replace(settings, app=(), on=None)
     opened = preparation.open_run(Experiment(name=name, fault=name, target=""), settings, change)
     opened.has_test_code, opened.awaits_health = True, False

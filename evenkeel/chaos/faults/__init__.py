@@ -4,10 +4,10 @@ Each fault is a subclass of `Fault` in its own module. The subpackages group the
 `catalogue` discovers them. The modules at this level define the interface and hold helpers for several faults.
 
 The runner in `evenkeel.chaos.experiment` takes a fault through these steps. `select` returns a `Victim`, and preflight
-checks that victim against the fault's `Requirements` and `Disruption`. The `rollback` is recorded in the journal before
-`inject` changes anything. `verify` then compares the `evidence` from before and after the injection. A fault whose
-evidence shows that it took effect is called proven. Meanwhile, the fault's observers collect an `Observation` of the
-recovery, which its checks evaluate.
+checks that victim against the fault's `Requirements` and `FaultDisruption`. The `rollback` is recorded in the journal
+before `inject` changes anything. `verify` then compares the `evidence` from before and after the injection. A fault
+whose evidence shows that it took effect is called proven. Meanwhile, the fault's observers collect an `Observation` of
+the recovery, which its checks evaluate.
 
 A fault runs either as an experiment, which ends by itself, or for the duration of a `with` statement in a test. The
 body of that statement is called the fault's block.

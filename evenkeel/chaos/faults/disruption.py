@@ -27,7 +27,7 @@ def victim_namespaces(victim: Victim) -> list[str]:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Disruption:
+class FaultDisruption:
     """The blast radius of a fault, the safeguards that limit it, and the damage that the fault does by design."""
 
     safeguards: tuple[Safeguard, ...] = ()

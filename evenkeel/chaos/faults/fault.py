@@ -13,7 +13,7 @@ from typing import Any, ClassVar, Protocol
 
 from evenkeel.chaos.context.aim import Aim
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.experiment import Action, Experiment
 from evenkeel.chaos.faults.fault_checks import FaultCheck
 from evenkeel.chaos.faults.observers import FaultObserver
@@ -131,7 +131,7 @@ class Fault(ABC):
     """
 
     requirements: Requirements = Requirements()
-    disruption: Disruption = Disruption()
+    disruption: FaultDisruption = FaultDisruption()
     timing: Timing = Timing()
     observers: Sequence[FaultObserver] = ()
     checks: Sequence[FaultCheck] = ()

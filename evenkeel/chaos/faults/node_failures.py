@@ -12,7 +12,7 @@ from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.context.aim import NamedNode, NamedZone
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, replacements
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import Evidence, Persistence, all_changed
 from evenkeel.chaos.faults.observation import Observation, RecoveryStep
@@ -121,7 +121,7 @@ def node_footprints(context: ExperimentContext, victim: Victim) -> list[Footprin
     return [Footprint(nodes=list(victim.nodes))]
 
 
-NODE_DISRUPTION = Disruption(safeguards=(require_spare_nodes,), footprints=node_footprints)
+NODE_DISRUPTION = FaultDisruption(safeguards=(require_spare_nodes,), footprints=node_footprints)
 
 
 def boot_ids(context: ExperimentContext, victim: Victim) -> Evidence:

@@ -51,7 +51,7 @@ class ClusterGoneError(ClusterError):
     """The cluster no longer exists, so there is nothing to roll back in it."""
 
 
-class Node(msgspec.Struct, frozen=True, kw_only=True):
+class ProviderNode(msgspec.Struct, frozen=True, kw_only=True):
     """A machine of the cluster as its provider sees it, as opposed to the Kubernetes Node object."""
 
     name: str
@@ -141,7 +141,7 @@ class Cluster(ABC):
         """Return one sentence on why this cluster lacks the capability, or an empty string if it has it."""
 
     @abstractmethod
-    def nodes(self) -> list[Node]:
+    def nodes(self) -> list[ProviderNode]:
         """Return the cluster's machines, or an empty list if the provider knows only the API."""
 
     def control_planes(self) -> list[str]:

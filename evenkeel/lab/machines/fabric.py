@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.lab.artifacts import Artifacts
-from evenkeel.lab.layout import FABRIC_ADDRESS, FABRIC_PREFIX, NAME, Machine, Node
+from evenkeel.lab.layout import FABRIC_ADDRESS, FABRIC_PREFIX, NAME, LabNode, Machine
 from evenkeel.lab.machines.processes import run_on_host
 
 BRIDGE = "fabric"
@@ -26,7 +26,7 @@ def exists() -> bool:
     return path().exists()
 
 
-def create(nodes: Sequence[Node]) -> None:
+def create(nodes: Sequence[LabNode]) -> None:
     """Create the namespace, its bridge with `FABRIC_ADDRESS`, and routes to the nodes' pod CIDRs."""
     run_on_host(["ip", "netns", "add", NAME])
     batch(

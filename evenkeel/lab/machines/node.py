@@ -13,7 +13,7 @@ from evenkeel.kube.clusters.cluster import ClusterError, CommandResult
 from evenkeel.kube.clusters.nodes import program
 from evenkeel.kube.rest import RestError
 from evenkeel.lab import templates
-from evenkeel.lab.layout import SERVICE_SUBNET, Node
+from evenkeel.lab.layout import SERVICE_SUBNET, LabNode
 from evenkeel.lab.machines import power
 from evenkeel.lab.machines.power import Boot
 from evenkeel.lab.machines.processes import require_success, run_on_host
@@ -32,7 +32,7 @@ _BOOT_SCRIPT = Path(__file__).with_name("boot.sh")
 _DATABASES = ("meta.db", "metadata.db")
 
 
-def prepare(spec: LabSpec, node: Node, *, joins_etcd: bool = False) -> None:
+def prepare(spec: LabSpec, node: LabNode, *, joins_etcd: bool = False) -> None:
     """Create the disks of a new node, with its images and configuration.
 
     `joins_etcd` means that its etcd member has been added to a running cluster.
@@ -64,7 +64,7 @@ def clone(template: Path, target: Path) -> None:
             private_copy.replace(database)
 
 
-def power_on(spec: LabSpec, node: Node) -> Boot:
+def power_on(spec: LabSpec, node: LabNode) -> Boot:
     """Boot the node unless it is running, and return when its services are supervised."""
     binds = {**node.binds, BINARIES: spec.artifacts.binaries}
     environment = {
@@ -82,7 +82,7 @@ def power_on(spec: LabSpec, node: Node) -> Boot:
     return power.switch_on(node, _BOOT_SCRIPT, environment, services, weight)
 
 
-def require_boot(node: Node) -> Boot:
+def require_boot(node: LabNode) -> Boot:
     """Return the node's current boot.
 
     Raises:

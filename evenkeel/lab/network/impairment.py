@@ -18,7 +18,7 @@ import msgspec
 
 from evenkeel.kube.clusters.cluster import Netem
 from evenkeel.lab import templates
-from evenkeel.lab.layout import Node
+from evenkeel.lab.layout import LabNode
 from evenkeel.lab.machines import fabric
 from evenkeel.lab.machines.power import Boot
 from evenkeel.lab.machines.processes import run_on_host, start_daemon, stop_daemon
@@ -68,7 +68,7 @@ def netem_arguments(netem: Netem) -> list[str]:
     return arguments
 
 
-def loss_rules(node: Node, percent: float) -> str:
+def loss_rules(node: LabNode, percent: float) -> str:
     """Return the nftables rules that drop `percent` of a node's packets."""
     return templates.text("loss.nft", port=fabric.port_name(node), loss_per_10000=round(percent * 100))
 
@@ -76,7 +76,7 @@ def loss_rules(node: Node, percent: float) -> str:
 class Link:
     """The network link of a node during one boot."""
 
-    def __init__(self, spec: LabSpec, node: Node, boot: Boot) -> None:
+    def __init__(self, spec: LabSpec, node: LabNode, boot: Boot) -> None:
         self._node = node
         self._artifacts = spec.artifacts
         self._home = spec.home.link_simulators / node.name

@@ -10,13 +10,13 @@ from collections.abc import Sequence
 
 from evenkeel.kube.clusters.cluster import Direction
 from evenkeel.lab import templates
-from evenkeel.lab.layout import Node
+from evenkeel.lab.layout import LabNode
 from evenkeel.lab.machines import fabric
 
 TABLE = "evenkeel_partition"
 
 
-def rules(nodes: Sequence[Node], direction: Direction) -> str:
+def rules(nodes: Sequence[LabNode], direction: Direction) -> str:
     """Return the nftables rules that isolate these nodes as a group."""
     ports = [f'"{fabric.port_name(node)}"' for node in nodes]
     return templates.text("partition.nft", ports=ports, direction=direction.value)

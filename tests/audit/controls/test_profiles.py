@@ -74,7 +74,9 @@ def test_unknown_profile_name_gets_suggestions() -> None:
 
 def test_nothing_may_be_disrupted_unless_the_profile_names_it() -> None:
     assert not profiles.load("kubeadm").may_disrupt("prod")
-    staging = profiles.Profile(name="x", disruption=profiles.Disruption(contexts=["staging-*"], namespaces=["shop"]))
+    staging = profiles.Profile(
+        name="x", disruption=profiles.DisruptionScope(contexts=["staging-*"], namespaces=["shop"])
+    )
     assert staging.may_disrupt("staging-1", "shop")
     assert not staging.may_disrupt("staging-1", "kube-system")
     assert not staging.may_disrupt("prod", "shop")

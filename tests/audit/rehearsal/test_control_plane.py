@@ -23,7 +23,7 @@ from evenkeel.audit import keywords
 from evenkeel.audit.rehearsal import copying, scenarios
 from evenkeel.audit.rehearsal.api import RehearsalError
 from evenkeel.audit.rehearsal.control_plane import ControlPlane
-from evenkeel.audit.rehearsal.outcome import Disruption
+from evenkeel.audit.rehearsal.outcome import RehearsedDisruption
 from evenkeel.base.result.matrix import Basis, Effect, Scenario
 from evenkeel.base.result.model import Run
 from evenkeel.kube.objects.pod import Pod
@@ -103,13 +103,13 @@ def test_the_copy_of_a_saved_snapshot_keeps_every_pod_and_resets_between_disrupt
         assert placement(plane.state.list(Pod)) == placement(saved_snapshot.list_objects(Pod))
         plane.checkpoint()
 
-        failure = scenarios.rehearse(plane, Disruption(Scenario.ZONE, ("a1",))).services
+        failure = scenarios.rehearse(plane, RehearsedDisruption(Scenario.ZONE, ("a1",))).services
         assert (failure["shop/web"].effect, failure["shop/web"].share) == (Effect.PART, 0.333)
         assert (failure["shop/db"].effect, failure["shop/db"].blocked) == (Effect.STUCK, False)
         assert "stays Terminating" in failure["shop/db"].reason
 
         workloads = ("Deployment shop/web", "Deployment shop/single", "Deployment shop/apart")
-        rollout = scenarios.rehearse(plane, Disruption(Scenario.ROLLOUT, workloads)).services
+        rollout = scenarios.rehearse(plane, RehearsedDisruption(Scenario.ROLLOUT, workloads)).services
         assert [rollout[f"shop/{name}"].effect for name in ("db", "web", "single")] == [
             Effect.OK,
             Effect.OK,

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from evenkeel.audit.rehearsal.matrix import Comparison, apply_results
-from evenkeel.audit.rehearsal.outcome import Disruption, Need, RehearsedImpact, Result
+from evenkeel.audit.rehearsal.outcome import Need, RehearsedDisruption, RehearsedImpact, Result
 from evenkeel.base.result.matrix import Basis, Cell, Dependency, Effect, Matrix, Row, Scenario, Strength
 from tests.audit.rehearsal.objects import Manifest, node, running_pod, snapshot
 
@@ -27,7 +27,11 @@ def drain_cell(effect: Effect = Effect.OK, **fields: Any) -> Cell:
 
 def results(scenario: Scenario, outcomes: dict[str, RehearsedImpact]) -> list[Result]:
     return [
-        Result(disruption=Disruption(scenario, (name,), f"Node {name}"), services={"shop/web": outcome}, workloads={})
+        Result(
+            disruption=RehearsedDisruption(scenario, (name,), f"Node {name}"),
+            services={"shop/web": outcome},
+            workloads={},
+        )
         for name, outcome in outcomes.items()
     ]
 

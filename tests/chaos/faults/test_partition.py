@@ -17,7 +17,7 @@ from evenkeel.chaos.faults.observers import has_recovered, recovery_steps
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import AppPod
 from evenkeel.chaos.safety.rollback import resolve
-from evenkeel.kube.clusters.cluster import Cluster, Direction, Node
+from evenkeel.kube.clusters.cluster import Cluster, Direction, ProviderNode
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, change, observation_of, required_steps
 
 WORKER = Victim(kind=LINK_VICTIM_KIND, name="worker-1", nodes=("worker-1",), replicas=1)
@@ -118,9 +118,9 @@ class FakeCluster:
     def reference(self) -> dict[str, str]:
         return {"provider": "fake"}
 
-    def nodes(self) -> list[Node]:
+    def nodes(self) -> list[ProviderNode]:
         return [
-            Node(name=f"{role}-{n}", role=kind, address="", zone=f"zone-{n}")
+            ProviderNode(name=f"{role}-{n}", role=kind, address="", zone=f"zone-{n}")
             for role, kind in (("master", "control-plane"), ("worker", "worker"))
             for n in (1, 2, 3)
         ]
@@ -170,7 +170,7 @@ def test_each_target_isolates_its_nodes_and_has_a_rollback(
 
 
 def test_target_halves_needs_a_second_zone(monkeypatch: pytest.MonkeyPatch) -> None:
-    control_plane = Node(name="m", role="control-plane", address="", zone="a")
+    control_plane = ProviderNode(name="m", role="control-plane", address="", zone="a")
     cluster = SimpleNamespace(name="fake", nodes=lambda: [control_plane], control_planes=lambda: ["m"])
     monkeypatch.setattr("evenkeel.chaos.faults.etcd.etcd.leadership", lambda _: SimpleNamespace(leader="m", term=3))
     monkeypatch.setattr("evenkeel.chaos.faults.elections.components_led_from", lambda *_: [])

@@ -15,7 +15,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.steps import sustaining
-from evenkeel.kube.clusters.cluster import CommandResult, Node
+from evenkeel.kube.clusters.cluster import CommandResult, ProviderNode
 from evenkeel.kube.clusters.nodes import access, freezing, pod_filter, timer
 from evenkeel.kube.clusters.nodes.machine import Machine
 from evenkeel.kube.clusters.nodes.shells.shell import Shell
@@ -55,7 +55,7 @@ class OneNode(Shell):
     description = "namespaces"
     machine: Machine
 
-    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> CommandResult:
+    def run(self, node: ProviderNode, script: str, timeout_s: float = 30.0) -> CommandResult:
         return self.machine.shell.run(self.machine.node, script, timeout_s)
 
 

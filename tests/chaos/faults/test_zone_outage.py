@@ -17,8 +17,8 @@ from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.safety.preflight import ClusterState
 from evenkeel.chaos.safety.rollback import apply_rollback
-from evenkeel.kube.clusters.cluster import Cluster, ClusterError, Node
-from evenkeel.kube.objects import cluster as model
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError, ProviderNode
+from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 
 READY = {"conditions": [{"type": "Ready", "status": "True"}]}
@@ -35,9 +35,9 @@ def leader(monkeypatch: pytest.MonkeyPatch) -> None:
     )
 
 
-def cluster(zones: Sequence[str] = "abc") -> list[Node]:
+def cluster(zones: Sequence[str] = "abc") -> list[ProviderNode]:
     return [
-        Node(name=f"{role}-{n}", role=role, address="", zone=f"zone-{zone}")
+        ProviderNode(name=f"{role}-{n}", role=role, address="", zone=f"zone-{zone}")
         for n, zone in enumerate(zones, 1)
         for role in ("master", "worker")
     ]
@@ -48,7 +48,7 @@ def pod(node: str, **labels: str) -> Pod:
     return msgspec.convert(body, Pod)
 
 
-def fake_context(nodes: Sequence[Node], pods: Mapping[str, int]) -> ExperimentContext:
+def fake_context(nodes: Sequence[ProviderNode], pods: Mapping[str, int]) -> ExperimentContext:
     app = [pod(node) for node, count in pods.items() for _ in range(count)]
     provider = SimpleNamespace(name="made-up", nodes=lambda: list(nodes), reference=lambda: {"provider": "made-up"})
     state = cluster_state(nodes)
@@ -56,13 +56,13 @@ def fake_context(nodes: Sequence[Node], pods: Mapping[str, int]) -> ExperimentCo
     return cast(ExperimentContext, SimpleNamespace(app="Deployment shop/web", on=None, **parts))
 
 
-def cluster_state(nodes: Sequence[Node]) -> ClusterState:
-    def labels(node: Node) -> dict[str, str]:
+def cluster_state(nodes: Sequence[ProviderNode]) -> ClusterState:
+    def labels(node: ProviderNode) -> dict[str, str]:
         return {CONTROL_PLANE_LABEL: ""} if node.role == "master" else {}
 
     manifests: list[Any] = [{"metadata": {"name": n.name, "labels": labels(n)}, "status": READY} for n in nodes]
     members = [pod(n.name, component="etcd") for n in nodes if n.role == "master"]
-    return ClusterState(nodes=msgspec.convert(manifests, list[model.Node]), control_plane=members)
+    return ClusterState(nodes=msgspec.convert(manifests, list[Node]), control_plane=members)
 
 
 def test_target_leader_selects_the_zone_of_the_etcd_leader() -> None:

@@ -13,7 +13,7 @@ from prometheus_client import CollectorRegistry, start_http_server
 
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.chaos.scraping import monitors
-from evenkeel.kube.clusters.cluster import CONTROL_PLANE, ExternalUrls, Node
+from evenkeel.kube.clusters.cluster import CONTROL_PLANE, ExternalUrls, ProviderNode
 from evenkeel.kube.clusters.kind import kind, prometheus
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.prometheus.client import Prometheus
@@ -102,7 +102,7 @@ def test_targets_have_their_usual_labels_and_all_others_are_reported(
         status = '{"status": {"phase": "Running", "podIP": "127.0.0.1", "podIPs": [{"ip": "127.0.0.1"}]}}'
         api.kubectl("patch", "pod", "web-1", "--subresource=status", "-p", status)
         token = api.kubectl("-n", "kube-system", "create", "token", prometheus.ACCOUNT).strip()
-        nodes = [Node(name="node", role=CONTROL_PLANE, address="127.0.0.1")] * 2
+        nodes = [ProviderNode(name="node", role=CONTROL_PLANE, address="127.0.0.1")] * 2
         monkeypatch.setattr(prometheus, "_API_SERVER_PORT", urlsplit(api.address).port)
         monkeypatch.setattr(
             kind, "prometheus_server", lambda _: prometheus.Server(Mock(run=run_engine), "", nodes, token)

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from evenkeel.kube.clusters.cluster import ClusterError, Node
+from evenkeel.kube.clusters.cluster import ClusterError, ProviderNode
 from evenkeel.kube.clusters.nodes.switches.command import CommandSwitch
 from tests.kube.cloud.ec2 import Ec2, served
 from tests.lab.node_access.power_commands import examples
@@ -20,8 +20,8 @@ def ec2(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Ec2]:
         yield running
 
 
-def node(provider_id: str, name: str = "n1") -> Node:
-    return Node(name=name, role="worker", address="10.0.0.7", provider_id=provider_id)
+def node(provider_id: str, name: str = "n1") -> ProviderNode:
+    return ProviderNode(name=name, role="worker", address="10.0.0.7", provider_id=provider_id)
 
 
 def switch(ec2: Ec2) -> CommandSwitch:

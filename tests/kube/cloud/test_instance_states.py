@@ -7,16 +7,18 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.profile import Power
-from evenkeel.kube.clusters.cluster import ClusterError, CommandResult, Node
+from evenkeel.kube.clusters.cluster import ClusterError, CommandResult, ProviderNode
 from evenkeel.kube.clusters.nodes.switches import command
 from evenkeel.kube.clusters.nodes.switches.instance_state import parse
 from tests.lab.node_access.power_commands import PROGRAMS, examples
 
-NODE = Node(name="n1", role="worker", address="10.0.0.7")
+NODE = ProviderNode(name="n1", role="worker", address="10.0.0.7")
 SCALE_SET_VM = (
     "/subscriptions/0/resourceGroups/mc/providers/Microsoft.Compute/virtualMachineScaleSets/pool/virtualMachines/3"
 )
-AKS_NODE = Node(name="aks-pool-vmss000003", role="worker", address="10.0.0.7", provider_id=f"azure://{SCALE_SET_VM}")
+AKS_NODE = ProviderNode(
+    name="aks-pool-vmss000003", role="worker", address="10.0.0.7", provider_id=f"azure://{SCALE_SET_VM}"
+)
 
 
 @pytest.fixture(autouse=True)

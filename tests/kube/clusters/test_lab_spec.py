@@ -16,7 +16,7 @@ from evenkeel.kube.clusters.cluster import ClusterError, Netem
 from evenkeel.kube.clusters.versions import IMAGES
 from evenkeel.lab import checkpoint
 from evenkeel.lab.artifacts import Artifacts
-from evenkeel.lab.layout import LabHome, Node, Topology
+from evenkeel.lab.layout import LabHome, LabNode, Topology
 from evenkeel.lab.machines import cgroups
 from evenkeel.lab.machines import node as machine
 from evenkeel.lab.machines.processes import Process, spawn, wait_for_exit
@@ -57,7 +57,7 @@ def test_three_nodes_of_a_role_are_in_three_zones() -> None:
     assert [n.zone for n in nodes] == ["zone-a", "zone-b", "zone-c"] * 2
 
 
-def prepare_first_node(tmp_path: Path, topology: Topology) -> Node:
+def prepare_first_node(tmp_path: Path, topology: Topology) -> LabNode:
     """Prepare the files of the first node without booting it, and return the node."""
     (tmp_path / "one").mkdir(exist_ok=True)
     lab = lab_spec(tmp_path, topology)

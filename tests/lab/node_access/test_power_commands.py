@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.kube.clusters.cluster import ClusterError, Node
+from evenkeel.kube.clusters.cluster import ClusterError, ProviderNode
 from evenkeel.kube.clusters.nodes.switches.command import CommandSwitch
 from evenkeel.lab.lab import Lab
 from tests import programs
@@ -19,7 +19,7 @@ pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="faults")]
 
 
 @pytest.fixture
-def worker(lab: Lab) -> Iterator[Node]:
+def worker(lab: Lab) -> Iterator[ProviderNode]:
     """A worker, which is on again when the test is over."""
     name = "worker-3"
     yield next(node for node in lab.nodes() if node.name == name)
@@ -39,7 +39,7 @@ def test_every_documented_program_has_a_stub() -> None:
 
 
 @pytest.mark.parametrize("program", power_commands.PROGRAMS)
-def test_documented_commands_power_a_node_off_and_on(lab: Lab, worker: Node, program: str) -> None:
+def test_documented_commands_power_a_node_off_and_on(lab: Lab, worker: ProviderNode, program: str) -> None:
     known = replace(worker, provider_id=power_commands.PROGRAMS[program].provider_id.format(node=worker.name))
     switch = CommandSwitch(power_commands.examples()[program], lambda node: lab.boot_id(node.name))
     before = switch.boot_id(known)
@@ -49,7 +49,7 @@ def test_documented_commands_power_a_node_off_and_on(lab: Lab, worker: Node, pro
     assert switch.boot_id(known) not in ("", before)
 
 
-def test_power_command_for_an_unknown_machine_is_an_error(worker: Node) -> None:
+def test_power_command_for_an_unknown_machine_is_an_error(worker: ProviderNode) -> None:
     switch = CommandSwitch(power_commands.examples()["virsh"], lambda _: "")
     with pytest.raises(ClusterError, match=r"virsh .worker-9.: .*no machine"):
         switch.off(replace(worker, name="worker-9"))

@@ -1,8 +1,8 @@
 """Causes one disruption on a local control plane and observes it.
 
-`rehearse` takes a `Disruption`, starts an observer, and calls the function that `ACTIONS` lists for the scenario. That
-function disrupts the local cluster and waits until it has settled. The returned `Result` has the outcome for every
-Service and workload. Read `rehearse` below first, and then `pod_kill.py`, the simplest scenario.
+`rehearse` takes a `RehearsedDisruption`, starts an observer, and calls the function that `ACTIONS` lists for the
+scenario. That function disrupts the local cluster and waits until it has settled. The returned `Result` has the outcome
+for every Service and workload. Read `rehearse` below first, and then `pod_kill.py`, the simplest scenario.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping, Sequence
 from evenkeel.audit.rehearsal.api import RehearsalError
 from evenkeel.audit.rehearsal.control_plane import ControlPlane
 from evenkeel.audit.rehearsal.observer import Observer
-from evenkeel.audit.rehearsal.outcome import Disruption, Result
+from evenkeel.audit.rehearsal.outcome import RehearsedDisruption, Result
 from evenkeel.audit.rehearsal.scenarios import drain, node_failure, pod_kill, rollout
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.kube.objects.cluster import Node
@@ -32,7 +32,7 @@ ACTIONS: Mapping[Scenario, Action] = {
 """The function that causes each scenario. It returns when the cluster has settled."""
 
 
-def rehearse(plane: ControlPlane, disruption: Disruption, action: Action | None = None) -> Result:
+def rehearse(plane: ControlPlane, disruption: RehearsedDisruption, action: Action | None = None) -> Result:
     """Cause a disruption and return its outcomes. After an earlier one, the cluster is first reset to its checkpoint.
 
     `action` replaces the scenario's usual one.

@@ -21,7 +21,7 @@ from msgspec.structs import replace
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Row, Scenario
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.checks.attribution import Causes, Disruption, DisruptionKind
+from evenkeel.chaos.checks.attribution import Causes, DisruptionKind, ObservedDisruption
 from evenkeel.chaos.checks.history import unapplied
 from evenkeel.chaos.checks.outage_limit import with_new_limits
 from evenkeel.chaos.checks.probe_results import evaluate_outage
@@ -43,7 +43,7 @@ POD_SAMPLES_FILE = "probe-pods.samples.jsonl"
 REMAINDER = "observation"
 """The name of the last experiment. It holds the outages without a known cause, and the checks of the whole run."""
 
-Group = tuple[Disruption, ...]
+Group = tuple[ObservedDisruption, ...]
 
 
 @dataclass(frozen=True)
@@ -70,7 +70,7 @@ class Observation(Struct, frozen=True, kw_only=True, tag_field="format", tag="ev
     period: Interval
     subjects: Sequence[ObservedRequest]
     series: Mapping[str, OutageSeries]
-    disruptions: Sequence[Disruption]
+    disruptions: Sequence[ObservedDisruption]
     rows: Mapping[str, Row]
     policy: Profile
     clock: Clock
@@ -90,7 +90,7 @@ class Observation(Struct, frozen=True, kw_only=True, tag_field="format", tag="ev
         return replace(self, subjects=subjects, policy=policy, checks=[*self.checks, *doubts])
 
 
-def period_of(disruption: Disruption) -> Interval:
+def period_of(disruption: ObservedDisruption) -> Interval:
     """Return the time in which a disruption may affect requests."""
     return Interval(disruption.start - disruption.lead_s - 1.0, disruption.end + SETTLE_S)
 

@@ -20,7 +20,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext, desired
 from evenkeel.chaos.faults.changes import edit, revision_history, rollout, stale_pods
 from evenkeel.chaos.faults.changes.edit import Edit, Field, Manifest
 from evenkeel.chaos.faults.changes.footprint import deletes_volumes_when_scaled, footprints
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import BlockEnd, Evidence, Fault, Persistence, Timing, UnprovenError
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Until
@@ -136,7 +136,7 @@ class Patch(Fault):
             needed += allow("list", "poddisruptionbudgets", "policy", scope or named.name)
         self.requirements = Requirements(permissions=tuple(needed))
         namespace = named.name if named.kind == "Namespace" else named.namespace
-        self.disruption = Disruption(
+        self.disruption = FaultDisruption(
             safeguards=(self._require_kept_volumes,),
             footprints=lambda context, _: footprints(context, self._before, self._after),
             # The policy must permit disruption in the object's namespace, unless the object is a workload. Naming a

@@ -10,7 +10,7 @@ import msgspec
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import During, SingleLeader
@@ -91,7 +91,7 @@ class SeveralAtOnce(Fault):
         capabilities={Capability.NODE_POWER},
         permissions=(*node_failures.CONTROL_PLANE_PERMISSIONS, Permission("list", "pods")),
     )
-    disruption = Disruption(safeguards=(require_spare_nodes,), footprints=footprints)
+    disruption = FaultDisruption(safeguards=(require_spare_nodes,), footprints=footprints)
     timing = Timing(observe_s=(10, 460), healthy_within_s=240)
     observers = (
         Steps(node_failures.untimed_failure_steps),

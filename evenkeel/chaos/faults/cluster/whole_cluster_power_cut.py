@@ -11,7 +11,7 @@ from typing import Any
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, node_failures, pod_dns
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import SingleLeader
 from evenkeel.chaos.faults.observation import Observation, RecoveryStep
@@ -65,7 +65,7 @@ class WholeClusterPowerCut(Fault):
     application_targets = tuple(targets)
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_POWER}, permissions=(pod_dns.PERMISSION,))
-    disruption = Disruption(
+    disruption = FaultDisruption(
         footprints=node_failures.node_footprints,
         total_loss="every node loses power, so nothing responds until they are back",
     )

@@ -6,7 +6,7 @@ from functools import partial
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, restarts, static_pods
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import NoOtherRestarts, SingleLeader
 from evenkeel.chaos.faults.observers import Steps
@@ -33,7 +33,7 @@ class ApiServerKill(Fault):
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC}, permissions=(Permission("get", "pods", "", "kube-system"),)
     )
-    disruption = Disruption(safeguards=(partial(elections.require_standby, component=API_SERVER),))
+    disruption = FaultDisruption(safeguards=(partial(elections.require_standby, component=API_SERVER),))
     timing = Timing(verify_timeout_s=60.0)
     observers = (Steps(restarts.static_pod_steps),)
     checks = (SingleLeader(), NoOtherRestarts(lambda victim: {victim.name}))

@@ -11,7 +11,7 @@ from functools import partial
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, node_files
 from evenkeel.chaos.faults.control_plane import certificates
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback, AuditDetects, Stage
 from evenkeel.chaos.faults.node_files import shell
@@ -68,7 +68,7 @@ class CertificateExpiry(Fault):
     targets = {"api-server": "the serving certificate of an API server"}
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
-    disruption = Disruption(safeguards=(partial(elections.require_standby, component=API_SERVER),))
+    disruption = FaultDisruption(safeguards=(partial(elections.require_standby, component=API_SERVER),))
     timing = Timing(observe_s=(5, 30), verify_timeout_s=60.0)
     checks = (AuditDetects("SYS-17", Stage.BEFORE_EFFECT), AfterRollback(check_renewed))
     persistence = Persistence()

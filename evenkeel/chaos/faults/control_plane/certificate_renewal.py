@@ -10,7 +10,7 @@ from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.control_plane import certificates
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
@@ -64,7 +64,7 @@ class CertificateRenewal(Fault):
     targets = {"all": "every control-plane node, one after the other"}
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
-    disruption = Disruption(safeguards=(require_quorum_without_each_node,))
+    disruption = FaultDisruption(safeguards=(require_quorum_without_each_node,))
     timing = Timing(observe_s=(3, 30), healthy_within_s=300)
     checks = (SingleLeader(graceful_shutdown=True), NoOtherRestarts(restarted_pods), AfterRollback(check_none_expired))
 

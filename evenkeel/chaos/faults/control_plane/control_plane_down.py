@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.etcd.etcd_quorum_loss import check_api_outage
@@ -36,7 +36,7 @@ class ControlPlaneDown(Fault):
     targets = {"api-servers": "all API servers, at once"}
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_CONSOLE, Capability.NODE_EXEC})
-    disruption = Disruption(
+    disruption = FaultDisruption(
         total_loss="every API server stops: nothing can be changed, scheduled or repaired until they are back",
         stopped_probes={"api-read", "api-write"},
     )

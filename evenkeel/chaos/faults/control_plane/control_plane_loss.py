@@ -13,7 +13,7 @@ import msgspec
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, node_failures
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.etcd import member_replacement, members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
@@ -64,7 +64,7 @@ class ControlPlaneLoss(Fault):
         capabilities={Capability.NODE_DISKS, Capability.NODE_POWER, Capability.NODE_EXEC},
         permissions=(elections.PERMISSION, Permission("delete", "nodes")),
     )
-    disruption = Disruption(safeguards=(members.require_quorum, require_two_remaining_nodes))
+    disruption = FaultDisruption(safeguards=(members.require_quorum, require_two_remaining_nodes))
     timing = Timing(observe_s=(8, 30), healthy_within_s=300)
     observers = (Steps(elections.takeover_steps),)
     checks = (SingleLeader(), AfterRollback(member_replacement.check_replaced), AfterRollback(check_all_ready))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, static_pods
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.fault_checks import NoOtherRestarts, SingleLeader
 from evenkeel.chaos.faults.observers import Steps
@@ -24,7 +24,7 @@ class ControllerManagerKill(Fault):
     targets = {"controller-manager": "kube-controller-manager", "scheduler": "kube-scheduler"}
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_EXEC}, permissions=(elections.PERMISSION,))
-    disruption = Disruption(safeguards=(elections.require_standby,))
+    disruption = FaultDisruption(safeguards=(elections.require_standby,))
     observers = (Steps(elections.takeover_steps),)
     checks = (SingleLeader(), NoOtherRestarts(lambda victim: {f"{victim.name}-{victim.node}"}))
 

@@ -14,7 +14,7 @@ from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes.api_server import api_target
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.control_plane import helper_webhook
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AuditDetects, OfProbes, Stage
 from evenkeel.chaos.faults.injection_record import InjectionRecord
@@ -75,7 +75,7 @@ class WebhookDead(Fault):
         setup=deploy_webhook,
         dry_run=lambda context, victim: helper_pods.dry_run(context.rest, helper_webhook.server_spec(victim.name)),
     )
-    disruption = Disruption(stopped_probes={POD_CREATE_PROBE})
+    disruption = FaultDisruption(stopped_probes={POD_CREATE_PROBE})
     timing = Timing(observe_s=(8, 60))
     observers = (Probe(pod_creation_targets),)
     checks = (AuditDetects("SYS-23", Stage.BEFORE_INJECTION), OfProbes(check_admission))

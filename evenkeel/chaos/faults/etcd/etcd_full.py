@@ -11,7 +11,7 @@ from contextlib import suppress
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_files, static_pods
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE, EtcdUnavailableError
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
@@ -59,7 +59,7 @@ class EtcdFull(Fault):
     targets = {"follower": "through a follower", "leader": "through the leader"}
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
-    disruption = Disruption(
+    disruption = FaultDisruption(
         safeguards=(members.require_quorum,),
         total_loss="every write of the cluster: nothing can be changed until etcd has free space again",
         stopped_probes={"api-write"},

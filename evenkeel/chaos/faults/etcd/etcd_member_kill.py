@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import restarts, static_pods
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault
@@ -34,7 +34,7 @@ class EtcdMemberKill(Fault):
     targets = {"leader": "the leader", "follower": "a follower"}
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
-    disruption = Disruption(safeguards=(members.require_quorum,))
+    disruption = FaultDisruption(safeguards=(members.require_quorum,))
     observers = (Poll(members.leader_poller), Steps(election_steps), Steps(restarts.static_pod_steps))
     checks = (SingleLeader(),)
 

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.etcd import member_replacement, members
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import AfterRollback, SingleLeader
@@ -29,7 +29,7 @@ class EtcdMemberLoss(Fault):
     targets = {"follower": "a follower", "leader": "the leader"}
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
-    disruption = Disruption(safeguards=(members.require_quorum,))
+    disruption = FaultDisruption(safeguards=(members.require_quorum,))
     timing = Timing(observe_s=(5, 20), healthy_within_s=240)
     checks = (SingleLeader(), AfterRollback(member_replacement.check_replaced))
 

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
@@ -50,7 +50,7 @@ class EtcdQuorumLoss(Fault):
     targets = {"leader": "the leader, and as many followers as it takes", "followers": "followers only"}
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
-    disruption = Disruption(
+    disruption = FaultDisruption(
         total_loss="etcd's quorum: nothing can be written, started, moved or repaired until the rollback",
         stopped_probes={"api-read", "api-write"},
     )

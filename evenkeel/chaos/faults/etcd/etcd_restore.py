@@ -15,7 +15,7 @@ from functools import partial
 from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.etcd import member_replacement, members
 from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE
 from evenkeel.chaos.faults.etcd.etcd_quorum_loss import check_api_outage, start_members, stop_members
@@ -54,7 +54,7 @@ class EtcdRestore(Fault):
     targets = {"all": "every member, after a snapshot"}
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
-    disruption = Disruption(
+    disruption = FaultDisruption(
         total_loss="all of etcd's data: the whole cluster's state goes back to a snapshot",
         stopped_probes={"api-read", "api-write"},
         loses_writes=True,

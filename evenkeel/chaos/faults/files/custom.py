@@ -19,7 +19,7 @@ from evenkeel.base.confidentiality import redact
 from evenkeel.base.inputs import bounded_yaml
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import catalogue, experiment_file
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.experiment import Experiment, calls_builtin_fault, from_document
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import Ending
@@ -135,7 +135,7 @@ class Custom(Fault):
         self.persistence = Persistence(self._lasts)
         if SYSTEM_NAMESPACE in self._namespaces or self.irreversible_actions():  # such actions may hit anything
             self.control_plane_targets = tuple(self.targets)
-        self.disruption = Disruption(
+        self.disruption = FaultDisruption(
             footprints=self._footprints,
             namespaces=lambda _: sorted(self._namespaces),
             only_pods=not self.control_plane_targets and CORDON_ACTIONS.isdisjoint(call.function for call in calls),

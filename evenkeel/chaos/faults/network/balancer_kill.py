@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import SingleLeader
 from evenkeel.chaos.faults.observation import Observation, RecoveryStep
@@ -64,7 +64,7 @@ class BalancerKill(Fault):
     }
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.LOAD_BALANCER})
-    disruption = Disruption(safeguards=(require_standby,))
+    disruption = FaultDisruption(safeguards=(require_standby,))
     timing = Timing(observe_s=(6, 60), healthy_within_s=60)
     observers = (Poll(vip_poller), Steps(failover_steps))
     checks = (SingleLeader(),)

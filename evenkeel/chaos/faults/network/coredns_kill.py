@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import pod_deletion, pod_dns
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observers import Probe
 from evenkeel.chaos.faults.requirements import Requirements
@@ -34,7 +34,7 @@ class CorednsKill(Fault):
     title = "kill CoreDNS"
     targets = {"one": "one of its pods", "all": "all of its pods at once"}
     requirements = Requirements(permissions=pod_deletion.SYSTEM_PERMISSIONS, dry_run=pod_deletion.dry_run)
-    disruption = Disruption(safeguards=(require_all_ready,))
+    disruption = FaultDisruption(safeguards=(require_all_ready,))
     observers = (*pod_deletion.system_pod_observers(SELECTOR), Probe(pod_dns.dns_targets))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

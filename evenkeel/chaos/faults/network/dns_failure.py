@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from evenkeel.chaos.context.aim import NamedWorkloads
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.faults.node_files import shell
@@ -64,7 +64,7 @@ class DnsFailure(Fault):
     application_targets = tuple(targets)
     aims = (NamedWorkloads,)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
-    disruption = Disruption(only_pods=True)
+    disruption = FaultDisruption(only_pods=True)
     timing = Timing(observe_s=(35, 36), healthy_within_s=60)
     persistence = Persistence(
         escapes=_NewPods, why_no_effect=lambda victim, after, is_judged_whole: "" if after[DROPPED] else NO_LOOKUP

@@ -17,7 +17,7 @@ from evenkeel.base.result.dependency_outcomes import Impairment
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT
 from evenkeel.chaos.context.edges import EDGE_FORMAT, Address, ResolvedEdge
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Persistence, Timing
 from evenkeel.chaos.faults.network import edge_resolution
 from evenkeel.chaos.faults.network.edge_escapes import EdgeEscapes
@@ -105,7 +105,7 @@ REQUIREMENTS = Requirements(
     why_not_applicable=why_not_applicable,
     edges=True,
 )
-DISRUPTION = Disruption(
+DISRUPTION = FaultDisruption(
     footprints=caller_footprints, namespaces=caller_namespaces, stopped_probes={"app", LONG_TIMEOUT}, only_pods=True
 )
 # With 12 s of observation, a request that is sent in the first two seconds can reach its long timeout while the fault

@@ -15,7 +15,7 @@ import msgspec
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import During, SingleLeader
 from evenkeel.chaos.faults.observation import Observation
@@ -70,7 +70,7 @@ class ClockSkew(Fault):
     requirements = Requirements(
         capabilities={Capability.CLOCK, Capability.NODE_EXEC}, permissions=(elections.PERMISSION,)
     )
-    disruption = Disruption(safeguards=(elections.require_standby,))
+    disruption = FaultDisruption(safeguards=(elections.require_standby,))
     timing = Timing(observe_s=(15, 60), healthy_within_s=60)
     persistence = Persistence(is_skewed)
     observers = (Steps(elections.takeover_steps),)

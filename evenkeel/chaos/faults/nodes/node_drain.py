@@ -11,7 +11,7 @@ from evenkeel.chaos.clients.probes import placements
 from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, replacements
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.nodes.eviction import cordon, evict_all, evict_once, evictable, uncordon
 from evenkeel.chaos.faults.observation import Observation, RecoveryStep
@@ -119,7 +119,7 @@ class NodeDrain(Fault):
             Permission("list", "poddisruptionbudgets", "policy"),
         )
     )
-    disruption = Disruption(
+    disruption = FaultDisruption(
         safeguards=(node_failures.require_spare_nodes, require_drainable),
         footprints=eviction_footprints,
     )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, pod_deletion, replacements
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods import app_pods
@@ -37,7 +37,7 @@ class NodePodsKill(Fault):
     application_targets = tuple(targets)
     aims = (NamedNode,)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS, dry_run=pod_deletion.dry_run)
-    disruption = Disruption(safeguards=(require_unexhausted_budgets,))
+    disruption = FaultDisruption(safeguards=(require_unexhausted_budgets,))
     observers = (Steps(replacements.replacement_steps),)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

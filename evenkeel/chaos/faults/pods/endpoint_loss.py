@@ -11,7 +11,7 @@ import time
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observation import Observation, RecoveryStep
@@ -97,7 +97,7 @@ class EndpointLoss(Fault):
         setup=lambda context, victim: endpoints.create_service(context),
         dry_run=lambda context, victim: helper_pods.dry_run(context.rest, endpoints.server_spec()),
     )
-    disruption = Disruption(safeguards=(require_no_leftovers,), only_pods=True)
+    disruption = FaultDisruption(safeguards=(require_no_leftovers,), only_pods=True)
     timing = Timing(observe_s=(4, 45), verify_timeout_s=60.0)
     observers = (Poll(endpoints.service_poller), Steps(endpoint_steps))
     checks = (During(check_endpoints_and_traffic, pollers=(endpoints.SERVICE_OBSERVATION_KEY,)),)

@@ -15,7 +15,7 @@ from evenkeel.base.confidentiality import redact
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observation import Observation, RecoveryStep
@@ -117,7 +117,7 @@ class MetricsGone(Fault):
         setup=create_autoscaled_workload,
         dry_run=dry_run,
     )
-    disruption = Disruption(footprints=metrics_server_footprints, only_pods=True)
+    disruption = FaultDisruption(footprints=metrics_server_footprints, only_pods=True)
     timing = Timing(observe_s=(20, 90), verify_timeout_s=60.0)
     observers = (Poll(autoscaled.scaling_poller), Steps(autoscaler_steps))
     checks = (During(check_no_side_effects),)

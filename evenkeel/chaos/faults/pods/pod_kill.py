@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from evenkeel.chaos.context.aim import LabelledPods, NamedPod, NamedWorkloads
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults import pod_deletion, replacements
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
@@ -65,7 +65,7 @@ class PodKill(Fault):
     aims = (NamedPod, LabelledPods, NamedWorkloads)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS, dry_run=pod_deletion.dry_run)
     allowed_scaling = (Scaling.UP,)
-    disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,))
+    disruption = FaultDisruption(safeguards=(app_pods.require_allowed_disruption,))
     observers = (Poll(other_pods_poller), Steps(replacement_steps))
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

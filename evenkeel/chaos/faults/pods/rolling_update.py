@@ -19,7 +19,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.aim import NamedWorkloads
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observation import Observation, RecoveryStep
@@ -207,7 +207,7 @@ class RollingUpdate(Fault):
             *allow("list create delete", "replicasets", "apps", APP_NAMESPACE),
         ),
     )
-    disruption = Disruption(safeguards=(require_working_strategy,), footprints=rollout_footprints)
+    disruption = FaultDisruption(safeguards=(require_working_strategy,), footprints=rollout_footprints)
     timing = Timing(observe_s=(10, 120), healthy_within_s=240, verify_timeout_s=60.0)
     observers = (Poll(revisions.rollout_poller), Steps(_for_each_workload(rollout_steps)))
     checks = (During(_for_each_workload(check_rollout), pollers=(revisions.POLLER_NAME, ENDPOINTS)),)

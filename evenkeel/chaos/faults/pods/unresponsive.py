@@ -6,7 +6,7 @@ from functools import partial
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import replacements
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Timing
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Steps, Until
@@ -45,7 +45,7 @@ REQUIREMENTS = Requirements(
         Permission("list", "poddisruptionbudgets", "policy", APP_NAMESPACE),
     ),
 )
-DISRUPTION = Disruption(safeguards=(app_pods.require_allowed_disruption,), only_pods=True)
+DISRUPTION = FaultDisruption(safeguards=(app_pods.require_allowed_disruption,), only_pods=True)
 # A container whose liveness probe kept failing backs off for up to five minutes.
 TIMING = Timing(observe_s=(10, 90), healthy_within_s=360)
 # No controller of Kubernetes replaces a pod for being unready, so only the clients' outage has a limit.

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import pod_deletion
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
@@ -26,7 +26,7 @@ class LeaderKill(Fault):
     title = "kill the leader of a stateful system"
     targets = stateful.TARGETS
     requirements = Requirements(permissions=stateful.PERMISSIONS, why_not_applicable=stateful.why_not_applicable)
-    disruption = Disruption(safeguards=(stateful.require_majority,))
+    disruption = FaultDisruption(safeguards=(stateful.require_majority,))
     timing = stateful.TIMING
     observers = (*stateful.OBSERVERS, Steps(stateful.takeover_steps), Steps(stateful.member_replacement_steps))
     checks = stateful.CHECKS

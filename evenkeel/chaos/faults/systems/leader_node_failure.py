@@ -10,7 +10,7 @@ from functools import partial
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.systems import stateful
@@ -51,7 +51,7 @@ def check_members_rejoin(context: ExperimentContext, victim: Victim, limit_s: fl
     return [checked("members-return", ready == members, message)]
 
 
-DISRUPTION = Disruption(
+DISRUPTION = FaultDisruption(
     safeguards=(stateful.require_majority, require_remaining_nodes), footprints=node_failures.node_footprints
 )
 OBSERVERS = (

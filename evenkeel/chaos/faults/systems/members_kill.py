@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import pod_deletion
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
@@ -23,7 +23,7 @@ class MembersKill(Fault):
     title = "kill all members of a stateful system"
     targets = stateful.TARGETS
     requirements = Requirements(permissions=stateful.PERMISSIONS, why_not_applicable=stateful.why_not_applicable)
-    disruption = Disruption(total_loss="every member of the system: it is unavailable until they are recreated")
+    disruption = FaultDisruption(total_loss="every member of the system: it is unavailable until they are recreated")
     timing = Timing(observe_s=(10.0, 180.0), verify_timeout_s=60.0)
     observers = (*stateful.OBSERVERS, Steps(stateful.member_replacement_steps))
     checks = stateful.CHECKS

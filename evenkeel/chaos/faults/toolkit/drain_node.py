@@ -7,7 +7,7 @@ from itertools import chain
 from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.experiment import Action
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import Ending
@@ -44,7 +44,7 @@ class DrainNode(Fault):
     application_targets = tuple(targets)
     aims = (NamedNode,)
     requirements = Requirements(permissions=(*NodeDrain.requirements.permissions, Permission("get", "pods")))
-    disruption = Disruption(
+    disruption = FaultDisruption(
         safeguards=(node_failures.require_spare_nodes, require_drainable, require_evictable_at_once),
         footprints=eviction_footprints,
     )

@@ -8,7 +8,7 @@ from evenkeel.chaos.context.application import DEPLOYMENT, STATEFUL_SET, api_pat
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.faults.changes.edit import Manifest
 from evenkeel.chaos.faults.changes.footprint import deletes_volumes_when_scaled
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.experiment import Action
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import Ending
@@ -67,7 +67,7 @@ class ScaleDown(Fault):
         ),
         why_not_applicable=why_not_scalable,
     )
-    disruption = Disruption(safeguards=(require_spare_replica,), footprints=any_one_pod)
+    disruption = FaultDisruption(safeguards=(require_spare_replica,), footprints=any_one_pod)
     timing = Timing(verify_timeout_s=120)
     checks = (Ending(shipped.finish),)
     persistence = Persistence(

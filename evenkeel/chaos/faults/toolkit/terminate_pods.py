@@ -7,7 +7,7 @@ import re
 from evenkeel.chaos.context.aim import NamedPod
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import pod_deletion, replacements
-from evenkeel.chaos.faults.disruption import Disruption
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.experiment import Action
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import Ending
@@ -32,7 +32,7 @@ class TerminatePods(Fault):
     application_targets = tuple(targets)
     aims = (NamedPod,)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
-    disruption = Disruption(safeguards=(app_pods.require_allowed_disruption,))
+    disruption = FaultDisruption(safeguards=(app_pods.require_allowed_disruption,))
     timing = Timing(verify_timeout_s=120)
     observers = (Steps(replacements.replacement_steps),)
     checks = (Ending(shipped.finish),)

@@ -15,7 +15,7 @@ from typing import Any
 
 import yaml
 
-from evenkeel.kube.clusters.cluster import CONTROL_PLANE, ClusterError, Node
+from evenkeel.kube.clusters.cluster import CONTROL_PLANE, ClusterError, ProviderNode
 from evenkeel.kube.clusters.nodes import program
 from evenkeel.kube.clusters.nodes.engine import COMMAND_TIMEOUT_S, Engine
 from evenkeel.kube.clusters.versions import PROMETHEUS_IMAGE
@@ -37,7 +37,7 @@ def container_name(cluster_name: str) -> str:
     return f"{cluster_name}-prometheus"
 
 
-def configuration(nodes: Sequence[Node], token: str) -> dict[str, Any]:
+def configuration(nodes: Sequence[ProviderNode], token: str) -> dict[str, Any]:
     """Return a configuration that scrapes what confirms a recovery: the control plane's health, and pods' readiness.
 
     `token` is a bearer token of `ACCOUNT`.
@@ -51,7 +51,7 @@ def configuration(nodes: Sequence[Node], token: str) -> dict[str, Any]:
     }
     health = {"metrics_path": "/metrics/slis", **authenticated}
 
-    def job(name: str, hosts: Sequence[Node], port: int, **settings: object) -> dict[str, Any]:
+    def job(name: str, hosts: Sequence[ProviderNode], port: int, **settings: object) -> dict[str, Any]:
         targets = [{"targets": [f"{node.address}:{port}"], "labels": {"node": node.name}} for node in hosts]
         return {"job_name": name, "static_configs": targets, **settings}
 
@@ -73,7 +73,7 @@ class Server:
 
     engine: Engine
     name: str
-    nodes: Sequence[Node]
+    nodes: Sequence[ProviderNode]
     token: str
 
     def start(self, cluster_name: str) -> None:

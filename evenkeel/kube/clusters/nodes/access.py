@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from evenkeel.base.profile import Nodes
-from evenkeel.kube.clusters.cluster import Node
+from evenkeel.kube.clusters.cluster import ProviderNode
 from evenkeel.kube.clusters.nodes import engine
 from evenkeel.kube.clusters.nodes.machine import Machine
 from evenkeel.kube.clusters.nodes.shells.container import ContainerShell
@@ -17,7 +17,7 @@ from evenkeel.kube.clusters.nodes.switches.command import CommandSwitch
 from evenkeel.kube.clusters.nodes.switches.container import ContainerSwitch
 from evenkeel.kube.clusters.nodes.switches.reboot import RebootSwitch, read_node_boot_id
 from evenkeel.kube.clusters.nodes.switches.switch import Switch
-from evenkeel.kube.objects import cluster
+from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.rest import WATCH_CACHE_QUERY, Rest, quote_name
 
 NO_SWITCH_REASON = (
@@ -36,20 +36,18 @@ class NodeAccess:
     no_switch_reason: str = ""
 
 
-def detect(settings: Nodes, nodes: Sequence[Node], os_images: Sequence[str], rest: Callable[[], Rest]) -> NodeAccess:
+def detect(
+    settings: Nodes, nodes: Sequence[ProviderNode], os_images: Sequence[str], rest: Callable[[], Rest]
+) -> NodeAccess:
     """Return the node access that the policy's `settings` and the cluster allow, without changing anything.
 
     `os_images` are the nodes' operating systems, as their kubelets report them.
     """
 
-    def read_boot_id(node: Node) -> str:
+    def read_boot_id(node: ProviderNode) -> str:
         if shell is not None:
             return read_node_boot_id(Machine(node, shell))
-        return (
-            rest()
-            .get(f"/api/v1/nodes/{quote_name(node.name)}", cluster.Node, WATCH_CACHE_QUERY)
-            .status.node_info.boot_id
-        )
+        return rest().get(f"/api/v1/nodes/{quote_name(node.name)}", Node, WATCH_CACHE_QUERY).status.node_info.boot_id
 
     container_engine = engine.detect(nodes) if settings.shell in ("auto", "container") else None
     shell, no_shell_reason = _select_shell(settings, container_engine, os_images, rest)

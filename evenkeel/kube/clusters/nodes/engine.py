@@ -10,7 +10,7 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.kube.clusters.cluster import ClusterError, Node
+from evenkeel.kube.clusters.cluster import ClusterError, ProviderNode
 from evenkeel.kube.clusters.nodes import program
 
 PROGRAMS = ("docker", "podman", "nerdctl")
@@ -121,7 +121,7 @@ def installed() -> list[Engine]:
     return [Engine(name) for name in PROGRAMS if shutil.which(name)]
 
 
-def detect(nodes: Sequence[Node]) -> Engine | None:
+def detect(nodes: Sequence[ProviderNode]) -> Engine | None:
     """Return the engine on this machine whose containers are these nodes, or None if there is none.
 
     Names must match, and so must the addresses of running containers.

@@ -12,7 +12,7 @@ from collections.abc import Mapping
 
 import msgspec
 
-from evenkeel.kube.clusters.cluster import ClusterError, Netem, Node
+from evenkeel.kube.clusters.cluster import ClusterError, Netem, ProviderNode
 from evenkeel.kube.clusters.nodes.machine import Machine
 from evenkeel.kube.clusters.nodes.partition import UPLINKS_SCRIPT, nft_chain, nft_table_script
 from evenkeel.kube.clusters.nodes.program import last_line
@@ -67,7 +67,7 @@ def inject_script(machine: Machine, netem: Netem) -> str:
     return "\n".join(script)
 
 
-def rollback_script(node: Node) -> str:
+def rollback_script(node: ProviderNode) -> str:
     """Return the script that removes the impairment, if there is one."""
     return f"""\
 {UPLINKS_SCRIPT}nft 'add table {NFT_TABLE}; delete table {NFT_TABLE}'

@@ -6,7 +6,7 @@ import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from evenkeel.kube.clusters.cluster import CommandResult, Node
+from evenkeel.kube.clusters.cluster import CommandResult, ProviderNode
 from evenkeel.kube.clusters.nodes.program import checked_output
 from evenkeel.kube.clusters.nodes.shells.shell import Shell
 
@@ -34,7 +34,7 @@ fi
 class Machine:
     """A node that commands can be run on."""
 
-    node: Node
+    node: ProviderNode
     shell: Shell
 
     @property

@@ -18,7 +18,7 @@ from evenkeel.kube.clusters.cluster import (
     CommandResult,
     Direction,
     Netem,
-    Node,
+    ProviderNode,
 )
 from evenkeel.kube.clusters.nodes import access, clock, cpu, impairment, partition, processes, services, timer
 from evenkeel.kube.clusters.nodes.access import NodeAccess
@@ -26,7 +26,7 @@ from evenkeel.kube.clusters.nodes.machine import Machine
 from evenkeel.kube.clusters.nodes.shells.container import ContainerShell
 from evenkeel.kube.clusters.nodes.shells.shell import Shell
 from evenkeel.kube.clusters.nodes.switches.switch import Switch
-from evenkeel.kube.objects import cluster as objects
+from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.rest import WATCH_CACHE_QUERY, Rest
 
 logger = logging.getLogger("evenkeel.nodes")
@@ -74,9 +74,9 @@ class NodeOperations(Cluster):
 
     def __init__(self) -> None:
         self._settings = Nodes()
-        self._nodes: list[Node] = []  # as of the last successful API request
+        self._nodes: list[ProviderNode] = []  # as of the last successful API request
         # The machine that each name meant when a fault began. Its Node may since be deleted, or another machine's.
-        self._recorded: dict[str, Node] = {}
+        self._recorded: dict[str, ProviderNode] = {}
         self._cached_access: NodeAccess | None = None
         self._architectures: frozenset[str] = frozenset()
         self._isolated: list[Machine] = []
@@ -97,7 +97,7 @@ class NodeOperations(Cluster):
     def restore_reference(self, reference: Mapping[str, str]) -> None:
         """Restore the nodes and the node access settings (under the key `reached`) that `reference` saved."""
         if nodes := reference.get("nodes"):
-            self._nodes = msgspec.json.decode(nodes, type=list[Node])
+            self._nodes = msgspec.json.decode(nodes, type=list[ProviderNode])
             self._recorded = {node.name: node for node in self._nodes}
         if encoded_settings := reference.get("reached"):
             self.configure_node_access(msgspec.json.decode(encoded_settings, type=Nodes))
@@ -134,7 +134,7 @@ class NodeOperations(Cluster):
             node_access.switch.description if node_access.switch else "",
         )
 
-    def nodes(self) -> list[Node]:
+    def nodes(self) -> list[ProviderNode]:
         not_ready = self._not_ready_nodes()
         switch = self._access().switch
         off = switch.powered_off(self._nodes, not_ready) if switch else set()
@@ -322,11 +322,11 @@ class NodeOperations(Cluster):
     def describe_impairment(self, netem: Netem) -> str:
         return impairment.describe(netem)
 
-    def _list_nodes(self) -> list[objects.Node]:
+    def _list_nodes(self) -> list[Node]:
         """List the Nodes from the API server's cache, which works without etcd quorum, and store them."""
-        node_objects = self.rest().items("/api/v1/nodes", objects.Node, WATCH_CACHE_QUERY)
+        node_objects = self.rest().items("/api/v1/nodes", Node, WATCH_CACHE_QUERY)
         self._nodes = [
-            Node(name=n.name, role=n.role, address=n.address, zone=n.zone, provider_id=n.spec.provider_id)
+            ProviderNode(name=n.name, role=n.role, address=n.address, zone=n.zone, provider_id=n.spec.provider_id)
             for n in node_objects
         ]
         self._architectures = frozenset(node.status.node_info.architecture for node in node_objects)
@@ -365,7 +365,7 @@ class NodeOperations(Cluster):
             raise self._unsupported(Capability.NODE_POWER)
         return node_access.switch
 
-    def _node(self, name: str) -> Node:
+    def _node(self, name: str) -> ProviderNode:
         self._access()
         for node in self._known_nodes():
             if node.name == name:
@@ -373,7 +373,7 @@ class NodeOperations(Cluster):
                 return node
         raise ClusterError(f"cluster {self.name!r} has no node {name!r}; check `kubectl get nodes`")
 
-    def _known_nodes(self) -> list[Node]:
+    def _known_nodes(self) -> list[ProviderNode]:
         """Return the current nodes, and the recorded machine where a Node was deleted or has another provider id."""
         nodes = {node.name: node for node in self._nodes}
         for name, recorded in self._recorded.copy().items():  # operations run in several threads

@@ -27,7 +27,7 @@ from cryptography.x509.oid import NameOID
 from evenkeel.base.ports import free_ports
 from evenkeel.chaos.faults.etcd import members
 from evenkeel.chaos.faults.etcd.etcd import EtcdUnavailableError
-from evenkeel.kube.clusters.cluster import CONTROL_PLANE, Capability, Cluster, CommandResult, Node
+from evenkeel.kube.clusters.cluster import CONTROL_PLANE, Capability, Cluster, CommandResult, ProviderNode
 
 NAMES = ("master-1", "master-2", "master-3")
 LOCAL = "https://127.0.0.1:2379"
@@ -151,8 +151,8 @@ class LocalEtcd(Cluster):
     def unsupported_reason(self, capability: Capability) -> str:
         return "" if capability in self.capabilities else "these nodes are directories"
 
-    def nodes(self) -> list[Node]:
-        return [Node(name=name, role=CONTROL_PLANE, address="127.0.0.1") for name in NAMES]
+    def nodes(self) -> list[ProviderNode]:
+        return [ProviderNode(name=name, role=CONTROL_PLANE, address="127.0.0.1") for name in NAMES]
 
     def exec(
         self, node: str, argv: Sequence[str], timeout_s: float = 30.0, *, stdin: str | None = None

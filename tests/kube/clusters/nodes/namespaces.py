@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 from types import TracebackType
 
-from evenkeel.kube.clusters.cluster import CommandResult, Node
+from evenkeel.kube.clusters.cluster import CommandResult, ProviderNode
 from evenkeel.kube.clusters.nodes import program
 from evenkeel.kube.clusters.nodes.shells.shell import Shell, wrap_for_stdin
 
@@ -87,7 +87,7 @@ class Machines(Shell):
             process.kill()
             process.communicate()
 
-    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> CommandResult:
+    def run(self, node: ProviderNode, script: str, timeout_s: float = 30.0) -> CommandResult:
         if self.needs_network and node.name == "one" and not self.reachable(node.name):
             raise program.ClusterError(f"node {node.name} can't be reached")
         return self._enter(node.name, script, timeout_s)
@@ -103,5 +103,5 @@ class Machines(Shell):
         return program.run(argv, timeout_s, wrap_for_stdin(script))
 
 
-def node(name: str) -> Node:
-    return Node(name=name, role="worker", address=ADDRESSES[name])
+def node(name: str) -> ProviderNode:
+    return ProviderNode(name=name, role="worker", address=ADDRESSES[name])

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.profile import Nodes, Power, ProfileError, load
-from evenkeel.kube.clusters.cluster import Capability, ClusterError, CommandResult, Node
+from evenkeel.kube.clusters.cluster import Capability, ClusterError, CommandResult, ProviderNode
 from evenkeel.kube.clusters.nodes import access, operations
 from evenkeel.kube.clusters.nodes.machine import Machine
 from evenkeel.kube.clusters.nodes.shells.ssh import Ssh
@@ -17,7 +17,9 @@ from evenkeel.kube.clusters.nodes.switches.instance_state import InstanceState, 
 from evenkeel.kube.clusters.nodes.switches.reboot import RebootSwitch
 from evenkeel.kube.rest import Rest
 
-NODE = Node(name="n1", role="worker", address="10.0.0.7", zone="eu-west-1a", provider_id="aws:///eu-west-1a/i-0abc")
+NODE = ProviderNode(
+    name="n1", role="worker", address="10.0.0.7", zone="eu-west-1a", provider_id="aws:///eu-west-1a/i-0abc"
+)
 
 
 def no_api() -> Rest:
@@ -46,7 +48,7 @@ def test_os_without_a_shell_is_reported_as_a_missing_capability() -> None:
     ],
 )
 def test_instance_id_is_taken_from_the_provider_id(provider_id: str, instance_id: str) -> None:
-    node = Node(name="n1", role="worker", address="10.0.0.7", provider_id=provider_id)
+    node = ProviderNode(name="n1", role="worker", address="10.0.0.7", provider_id=provider_id)
     assert expand_command("cloud stop --id {id} '{name} now'", node) == ["cloud", "stop", "--id", instance_id, "n1 now"]
 
 

@@ -13,7 +13,7 @@ import msgspec
 import pytest
 
 from evenkeel.kube.clusters import open_cluster, pressure
-from evenkeel.kube.clusters.cluster import ClusterError, Node
+from evenkeel.kube.clusters.cluster import ClusterError, ProviderNode
 from evenkeel.kube.clusters.nodes import engine
 from evenkeel.kube.clusters.nodes.switches.container import ContainerSwitch
 from tests.chaos.fake_api import FakeApi
@@ -25,12 +25,14 @@ NAMES = ("kind-worker2", "kind-control-plane", "kind-worker")  # in the order of
 
 
 @pytest.fixture
-def nodes() -> list[Node]:
-    return [Node(name=name, role="worker", address=f"198.18.251.{n}") for n, name in enumerate(NAMES, 2)]
+def nodes() -> list[ProviderNode]:
+    return [ProviderNode(name=name, role="worker", address=f"198.18.251.{n}") for n, name in enumerate(NAMES, 2)]
 
 
 @pytest.fixture
-def addresses(nodes: list[Node], tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[], dict[str, str]]:
+def addresses(
+    nodes: list[ProviderNode], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> Callable[[], dict[str, str]]:
     """Start the fake containers, and return a function that reads their current addresses."""
     state = tmp_path / "containers.json"
     program = tmp_path / "docker"
@@ -43,15 +45,15 @@ def addresses(nodes: list[Node], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.usefixtures("addresses")
-def test_engine_is_detected_only_if_container_names_and_addresses_match_all_nodes(nodes: list[Node]) -> None:
+def test_engine_is_detected_only_if_container_names_and_addresses_match_all_nodes(nodes: list[ProviderNode]) -> None:
     assert engine.detect(nodes) == engine.Engine("docker")
-    other_cluster_nodes = [Node(name=node.name, role="worker", address="198.18.252.9") for node in nodes]
+    other_cluster_nodes = [ProviderNode(name=node.name, role="worker", address="198.18.252.9") for node in nodes]
     assert engine.detect(other_cluster_nodes) is None, "they are those of another cluster, with nodes of the same names"
-    assert engine.detect([*nodes, Node(name="in-a-cloud", role="worker", address="198.18.251.9")]) is None
+    assert engine.detect([*nodes, ProviderNode(name="in-a-cloud", role="worker", address="198.18.251.9")]) is None
 
 
 def test_nodes_powered_on_together_get_their_previous_addresses(
-    nodes: list[Node], addresses: Callable[[], dict[str, str]]
+    nodes: list[ProviderNode], addresses: Callable[[], dict[str, str]]
 ) -> None:
     switch = ContainerSwitch(engine.Engine("docker"), nodes)
     before = addresses()
@@ -67,7 +69,7 @@ def test_nodes_powered_on_together_get_their_previous_addresses(
 
 
 def test_power_on_fails_if_another_container_took_the_address(
-    nodes: list[Node], addresses: Callable[[], dict[str, str]]
+    nodes: list[ProviderNode], addresses: Callable[[], dict[str, str]]
 ) -> None:
     switch = ContainerSwitch(engine.Engine("docker"), nodes)
     switch.off(nodes[0])
@@ -79,7 +81,7 @@ def test_power_on_fails_if_another_container_took_the_address(
 
 @pytest.mark.skipif(pressure.waited_s() is None, reason="this kernel does not report CPU pressure")
 @pytest.mark.usefixtures("addresses")
-def test_cpu_pressure_of_the_container_host_is_reported(nodes: list[Node], tmp_path: Path) -> None:
+def test_cpu_pressure_of_the_container_host_is_reported(nodes: list[ProviderNode], tmp_path: Path) -> None:
     with FakeApi() as api:
         api.down = True  # so the cached nodes are used
         cluster = open_cluster("kind", api.kubeconfig(tmp_path), "fake")

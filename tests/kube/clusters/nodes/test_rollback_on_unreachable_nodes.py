@@ -8,7 +8,7 @@ from unittest.mock import create_autospec
 import pytest
 
 from evenkeel.base.profile import Power
-from evenkeel.kube.clusters.cluster import ClusterError, Node
+from evenkeel.kube.clusters.cluster import ClusterError, ProviderNode
 from evenkeel.kube.clusters.nodes import timer
 from evenkeel.kube.clusters.nodes.access import NodeAccess
 from evenkeel.kube.clusters.nodes.operations import NodeOperations
@@ -19,7 +19,7 @@ from evenkeel.kube.clusters.nodes.switches.switch import Switch
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
 
-NODE = Node(name="n1", role="worker", address="10.0.0.7")
+NODE = ProviderNode(name="n1", role="worker", address="10.0.0.7")
 FAILING_SHELL = Ssh("false")  # a shell whose commands always fail
 
 

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.kube.clusters.cluster import Node
+from evenkeel.kube.clusters.cluster import ProviderNode
 from evenkeel.kube.clusters.nodes import program
 from evenkeel.kube.clusters.nodes.shells.ssh import Ssh
 
-NODE = Node(name="worker-1", role="worker", address="192.0.2.21", zone="", power="on")
+NODE = ProviderNode(name="worker-1", role="worker", address="192.0.2.21", zone="", power="on")
 
 
 @pytest.fixture

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.kube.clusters.cluster import ClusterError, CommandResult, Node
+from evenkeel.kube.clusters.cluster import ClusterError, CommandResult, ProviderNode
 from evenkeel.kube.clusters.nodes import program
 from evenkeel.kube.clusters.nodes.engine import Engine
 from evenkeel.kube.clusters.nodes.shells.shell import Shell, wrap_for_stdin
@@ -16,7 +16,7 @@ class ContainerShell(Shell):
     def __init__(self, engine: Engine) -> None:
         self._engine = engine
 
-    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> CommandResult:
+    def run(self, node: ProviderNode, script: str, timeout_s: float = 30.0) -> CommandResult:
         argv = [self._engine.program, "exec", "--interactive", "--privileged", node.name, "sh", "-s"]
         result = program.run(argv, timeout_s, wrap_for_stdin(script))
         if result.returncode and not self._engine.containers([node.name])[node.name].state.running:

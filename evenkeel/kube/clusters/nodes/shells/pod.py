@@ -16,7 +16,7 @@ import yaml
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.kube import admission, managed_namespace, pod_stream
-from evenkeel.kube.clusters.cluster import ClusterError, CommandResult, Node
+from evenkeel.kube.clusters.cluster import ClusterError, CommandResult, ProviderNode
 from evenkeel.kube.clusters.nodes.images import NodeWithImages
 from evenkeel.kube.clusters.nodes.shells.shell import Shell, wrap_for_stdin
 from evenkeel.kube.objects.pod import Pod
@@ -45,7 +45,7 @@ class PodShell(Shell):
         self._open: set[str] = set()
         self._open_lock = threading.Lock()
 
-    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> CommandResult:
+    def run(self, node: ProviderNode, script: str, timeout_s: float = 30.0) -> CommandResult:
         self.open(node)
         client = self._rest.client
         pod = _pod_name(node)
@@ -63,7 +63,7 @@ class PodShell(Shell):
             ) from error
         return CommandResult(returncode=returncode, stdout=stdout, stderr=stderr)
 
-    def open(self, node: Node) -> None:
+    def open(self, node: ProviderNode) -> None:
         with self._open_lock:
             if node.name not in self._open:
                 self._create_namespace()
@@ -75,7 +75,7 @@ class PodShell(Shell):
                     ) from error
                 self._open.add(node.name)
 
-    def check_access(self, node: Node, *, read_only: bool = False) -> None:
+    def check_access(self, node: ProviderNode, *, read_only: bool = False) -> None:
         """Check with a server-side dry run that the pod would be admitted.
 
         Raises:
@@ -89,7 +89,7 @@ class PodShell(Shell):
             if error.status != 409:
                 raise ClusterError(_explain_rejection(error)) from error
 
-    def accessed_nodes(self, nodes: Sequence[Node]) -> list[Node]:
+    def accessed_nodes(self, nodes: Sequence[ProviderNode]) -> list[ProviderNode]:
         node_names = {pod.spec.node_name for pod in self._rest.items(PODS, Pod)}
         return [node for node in nodes if node.name in node_names]
 
@@ -112,7 +112,7 @@ class PodShell(Shell):
                 "cluster role --fault all` prints (deploy/rbac/disruptor-nodes.yaml)"
             ) from error
 
-    def _start(self, node: Node) -> None:
+    def _start(self, node: ProviderNode) -> None:
         """Create the node's pod if necessary and wait until it runs, or raise `RestError`."""
         state = "it was not scheduled"
         for _ in attempts(START_TIMEOUT_S, every_s=0.1):
@@ -142,7 +142,7 @@ class PodShell(Shell):
     def _delete(self, pod: str) -> None:
         self._rest.delete(f"{PODS}/{quote_name(pod)}", body={"gracePeriodSeconds": 0})
 
-    def _manifest(self, node: Node) -> dict[str, Any]:
+    def _manifest(self, node: ProviderNode) -> dict[str, Any]:
         node_object = self._rest.get(f"/api/v1/nodes/{quote_name(node.name)}", NodeWithImages)
         lib64 = node_object.status.node_info.architecture in LOADER_IN_LIB64
         directories = [*HOST_DIRECTORIES, "lib64"] if lib64 else HOST_DIRECTORIES
@@ -159,7 +159,7 @@ class PodShell(Shell):
         ]
         return pod
 
-    def _image_of_any_pod(self, node: Node) -> str:
+    def _image_of_any_pod(self, node: ProviderNode) -> str:
         """Return the image of any pod on the node, or raise `RestError`."""
         query: dict[str, str | int] = {"fieldSelector": f"spec.nodeName={node.name}", "limit": 50}
         for pod in self._rest.items("/api/v1/pods", Pod, query):
@@ -171,7 +171,7 @@ class PodShell(Shell):
         )
 
 
-def _pod_name(node: Node) -> str:
+def _pod_name(node: ProviderNode) -> str:
     """Return the name of a node's pod, which is shortened if the node's name is too long."""
     if len(node.name) <= 200:
         return node.name

@@ -6,7 +6,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from typing import ClassVar
 
-from evenkeel.kube.clusters.cluster import CommandResult, Node
+from evenkeel.kube.clusters.cluster import CommandResult, ProviderNode
 
 
 class Shell(ABC):
@@ -17,28 +17,28 @@ class Shell(ABC):
     needs_network: ClassVar[bool] = False  # it needs the node's network
 
     @abstractmethod
-    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> CommandResult:
+    def run(self, node: ProviderNode, script: str, timeout_s: float = 30.0) -> CommandResult:
         """Run a script with the node's `sh`, and return its result whatever its exit code.
 
         Raises:
             ClusterError: The script could not be started, or timed out.
         """
 
-    def open(self, node: Node) -> None:  # noqa: B027 optional hook
+    def open(self, node: ProviderNode) -> None:  # noqa: B027 optional hook
         """Connect to the node in advance. Otherwise the first `run` connects.
 
         Raises:
             ClusterError: The connection failed.
         """
 
-    def check_access(self, node: Node, *, read_only: bool = False) -> None:  # noqa: B027 optional hook
+    def check_access(self, node: ProviderNode, *, read_only: bool = False) -> None:  # noqa: B027 optional hook
         """Check that access to the node would be granted, without connecting. With `read_only`, create nothing.
 
         Raises:
             ClusterError: Access would be denied. The message says how to grant it.
         """
 
-    def accessed_nodes(self, nodes: Sequence[Node]) -> list[Node]:
+    def accessed_nodes(self, nodes: Sequence[ProviderNode]) -> list[ProviderNode]:
         """Return those of `nodes` on which any process may have run a script.
 
         Raises:

@@ -14,7 +14,7 @@ import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
-from evenkeel.kube.clusters.cluster import ClusterError, CommandResult, Node
+from evenkeel.kube.clusters.cluster import ClusterError, CommandResult, ProviderNode
 from evenkeel.kube.clusters.nodes import program
 from evenkeel.kube.clusters.nodes.shells.shell import Shell, wrap_for_stdin
 
@@ -41,7 +41,7 @@ class Ssh(Shell):
     def __init__(self, command: str) -> None:
         self._argv = shlex.split(command)
 
-    def run(self, node: Node, script: str, timeout_s: float = 30.0) -> CommandResult:
+    def run(self, node: ProviderNode, script: str, timeout_s: float = 30.0) -> CommandResult:
         argv = [argument.format(name=node.name, address=node.address) for argument in self._argv]
         for position, argument in enumerate(argv, 1):
             if argument.rpartition("/")[2] == "ssh":  # perhaps behind `sudo` or `ip netns exec`

@@ -14,7 +14,7 @@ from contextlib import suppress
 
 from evenkeel.base.profile import Power
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.kube.clusters.cluster import ClusterError, Node
+from evenkeel.kube.clusters.cluster import ClusterError, ProviderNode
 from evenkeel.kube.clusters.nodes import program
 from evenkeel.kube.clusters.nodes.switches.instance_state import InstanceState, parse
 from evenkeel.kube.clusters.nodes.switches.switch import Switch
@@ -40,13 +40,15 @@ class CommandSwitch(Switch):
 
     description = "the commands of the profile"
 
-    def __init__(self, power: Power, read_boot_id: Callable[[Node], str], nodes: Sequence[Node] = ()) -> None:
+    def __init__(
+        self, power: Power, read_boot_id: Callable[[ProviderNode], str], nodes: Sequence[ProviderNode] = ()
+    ) -> None:
         self._power = power
         self._read_boot_id = read_boot_id
         self._nodes = nodes
         self._powered_off: set[str] = set()  # by this process
 
-    def off(self, node: Node) -> None:
+    def off(self, node: ProviderNode) -> None:
         """Stop the instance. Returns once it is stopping, so that the fault can be rolled back from then on.
 
         Raises:
@@ -64,7 +66,7 @@ class CommandSwitch(Switch):
             f"({self._power.switch_off.split()[0]}) was run: check `switch_off` and `state` in the policy"
         )
 
-    def on(self, node: Node) -> None:
+    def on(self, node: ProviderNode) -> None:
         """Start the instance, and return when it runs. A terminated instance is logged and left to its node group."""
         state = self._stable_state(node)
         if state is InstanceState.RUNNING:
@@ -76,10 +78,10 @@ class CommandSwitch(Switch):
         if state is InstanceState.TERMINATED:
             logger.warning("%s was terminated: there is nothing to start", _describe_instance(node))
 
-    def is_terminated(self, node: Node) -> bool:
+    def is_terminated(self, node: ProviderNode) -> bool:
         return self._state(node) is InstanceState.TERMINATED
 
-    def boot_id(self, node: Node) -> str:
+    def boot_id(self, node: ProviderNode) -> str:
         """Return the node's boot id, or an empty string while it is off.
 
         If this process powered the node off and the id can't be read yet, the result is `BOOT_ID_WHILE_BOOTING`.
@@ -93,10 +95,10 @@ class CommandSwitch(Switch):
                 return BOOT_ID_WHILE_BOOTING
             raise
 
-    def is_on(self, node: Node) -> bool:
+    def is_on(self, node: ProviderNode) -> bool:
         return self._state(node) is InstanceState.RUNNING
 
-    def _start(self, node: Node) -> InstanceState:
+    def _start(self, node: ProviderNode) -> InstanceState:
         """Run the start command, and return the first stable state other than STOPPED, or raise `ClusterError`."""
         try:
             self._run(self._power.switch_on, node)
@@ -113,11 +115,11 @@ class CommandSwitch(Switch):
             "and whether the provider has capacity"
         )
 
-    def _stable_state(self, node: Node) -> InstanceState:
+    def _stable_state(self, node: ProviderNode) -> InstanceState:
         """Wait out a transition: a stopping instance rejects a start, and a starting one may still fail."""
         return self._wait_while(node, InstanceState.STOPPING, InstanceState.STARTING)
 
-    def _wait_while(self, node: Node, *transitions: InstanceState) -> InstanceState:
+    def _wait_while(self, node: ProviderNode, *transitions: InstanceState) -> InstanceState:
         for _ in attempts(TRANSITION_TIMEOUT_S, POLL_INTERVAL_S):
             state = self._state(node)
             if state not in transitions:
@@ -127,7 +129,7 @@ class CommandSwitch(Switch):
             "check it with its provider"
         )
 
-    def _state(self, node: Node) -> InstanceState:
+    def _state(self, node: ProviderNode) -> InstanceState:
         """Return the instance's state, never NOT_FOUND: that is either TERMINATED or a ClusterError."""
         state = self._query(node)
         if state is not InstanceState.NOT_FOUND:
@@ -143,7 +145,7 @@ class CommandSwitch(Switch):
         state = self._query(node)
         return InstanceState.TERMINATED if state is InstanceState.NOT_FOUND else state
 
-    def _finds_other_instance(self, node: Node) -> bool:
+    def _finds_other_instance(self, node: ProviderNode) -> bool:
         others = [other for other in self._nodes if other.name != node.name]
         for other in others[:MAX_NODES_TO_VERIFY_ACCOUNT]:
             with suppress(ClusterError):  # a cluster can have nodes that these commands don't manage
@@ -151,7 +153,7 @@ class CommandSwitch(Switch):
                     return True
         return False
 
-    def _query(self, node: Node) -> InstanceState:
+    def _query(self, node: ProviderNode) -> InstanceState:
         argv = expand_command(self._power.state, node)
         result = program.run(argv, COMMAND_TIMEOUT_S)
         state = parse(result, node.provider_id)
@@ -159,16 +161,16 @@ class CommandSwitch(Switch):
             raise ClusterError(f"{argv[0]} ({node.name}): {program.last_line(result.stderr or result.stdout)}")
         return state
 
-    def _run(self, command: str, node: Node) -> str:
+    def _run(self, command: str, node: ProviderNode) -> str:
         argv = expand_command(command, node)
         return program.checked_output(program.run(argv, COMMAND_TIMEOUT_S), f"{argv[0]} ({node.name})")
 
 
-def _describe_instance(node: Node) -> str:
+def _describe_instance(node: ProviderNode) -> str:
     return f"instance {node.provider_id} of node {node.name}" if node.provider_id else f"node {node.name}"
 
 
-def expand_command(command: str, node: Node) -> list[str]:
+def expand_command(command: str, node: ProviderNode) -> list[str]:
     """Return the arguments of a power command for one node. No shell interprets them.
 
     The placeholders are {name}, {address}, {zone}, {path} (the provider id without its scheme) and {id} (the last part

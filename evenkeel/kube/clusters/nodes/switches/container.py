@@ -10,7 +10,7 @@ import threading
 from collections.abc import Collection, Sequence
 from ipaddress import ip_address
 
-from evenkeel.kube.clusters.cluster import ClusterError, Node
+from evenkeel.kube.clusters.cluster import ClusterError, ProviderNode
 from evenkeel.kube.clusters.nodes.engine import Engine
 from evenkeel.kube.clusters.nodes.switches.switch import Switch
 
@@ -23,18 +23,18 @@ class ContainerSwitch(Switch):
 
     description = "the container engine of this machine"
 
-    def __init__(self, engine: Engine, nodes: Sequence[Node]) -> None:
+    def __init__(self, engine: Engine, nodes: Sequence[ProviderNode]) -> None:
         self._engine = engine
         self._nodes = sorted(nodes, key=lambda node: (ip_address(node.address).version, ip_address(node.address)))
 
-    def off(self, node: Node) -> None:
+    def off(self, node: ProviderNode) -> None:
         try:
             self._engine.run("kill", node.name)
         except ClusterError:
             if self.is_on(node):
                 raise
 
-    def on(self, node: Node) -> None:
+    def on(self, node: ProviderNode) -> None:
         """Start the node's container, after all stopped nodes that had a lower address.
 
         Raises:
@@ -55,14 +55,14 @@ class ContainerSwitch(Switch):
                 "this node's first"
             )
 
-    def boot_id(self, node: Node) -> str:
+    def boot_id(self, node: ProviderNode) -> str:
         state = self._engine.containers([node.name])[node.name].state
         return state.started_at if state.running else ""
 
-    def is_on(self, node: Node) -> bool:
+    def is_on(self, node: ProviderNode) -> bool:
         return bool(self.boot_id(node))
 
-    def powered_off(self, nodes: Sequence[Node], not_ready: Collection[str]) -> set[str]:
+    def powered_off(self, nodes: Sequence[ProviderNode], not_ready: Collection[str]) -> set[str]:
         """Return the names of the stopped containers. All are inspected, because the API notices a stop late."""
         containers = self._engine.containers([node.name for node in nodes])
         return {name for name, container in containers.items() if not container.state.running}

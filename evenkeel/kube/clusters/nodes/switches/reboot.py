@@ -7,7 +7,7 @@ its host, so this is refused unless the node's process 1 is in the initial PID n
 from __future__ import annotations
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.kube.clusters.cluster import ClusterError, Node
+from evenkeel.kube.clusters.cluster import ClusterError, ProviderNode
 from evenkeel.kube.clusters.nodes.machine import Machine
 from evenkeel.kube.clusters.nodes.shells.shell import Shell
 from evenkeel.kube.clusters.nodes.switches.switch import Switch
@@ -27,7 +27,7 @@ class RebootSwitch(Switch):
     def __init__(self, shell: Shell) -> None:
         self._shell = shell
 
-    def off(self, node: Node) -> None:
+    def off(self, node: ProviderNode) -> None:
         machine = Machine(node, self._shell)
         output = machine.check_output("readlink /proc/1/ns/pid; [ -w /proc/sysrq-trigger ] && echo allowed; :").split()
         if output != [INITIAL_PID_NAMESPACE, "allowed"]:
@@ -37,7 +37,7 @@ class RebootSwitch(Switch):
             )
         machine.run_disruptive("echo 1 > /proc/sys/kernel/sysrq; echo b > /proc/sysrq-trigger", disconnects=True)
 
-    def on(self, node: Node) -> None:
+    def on(self, node: ProviderNode) -> None:
         """Wait until the node has finished rebooting.
 
         Raises:
@@ -48,14 +48,14 @@ class RebootSwitch(Switch):
                 return
         raise ClusterError(f"node {node.name} is not back {REBOOT_TIMEOUT_S:.0f} s after its reboot; check its console")
 
-    def boot_id(self, node: Node) -> str:
+    def boot_id(self, node: ProviderNode) -> str:
         """Return the boot id, or an empty string while the node is unreachable because it is booting."""
         try:
             return read_node_boot_id(Machine(node, self._shell))
         except ClusterError:
             return ""
 
-    def is_on(self, node: Node) -> bool:
+    def is_on(self, node: ProviderNode) -> bool:
         return bool(self.boot_id(node))
 
 
