@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.chaos.conftest import api, quick  # noqa: F401 - fixtures
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import Run
 from tests.cli.scheduled.test_adverse_conditions import last_line, run
@@ -24,7 +23,7 @@ DISRUPTIVE_COMMANDS = {
 
 
 @pytest.fixture
-def first(api: FakeApi, quick: Path, tmp_path: Path) -> Iterator[Run]:  # noqa: F811
+def first(api: FakeApi, quick: Path, tmp_path: Path) -> Iterator[Run]:
     """A night with more faults than there is time for."""
     night = Run(api, quick, tmp_path, options=["--fault=pod-kill"] * 50)
     night.wait_for_injection()
@@ -36,7 +35,7 @@ def first(api: FakeApi, quick: Path, tmp_path: Path) -> Iterator[Run]:  # noqa: 
 def test_second_run_is_refused_and_names_the_active_run(
     command: tuple[str, ...],
     first: Run,
-    api: FakeApi,  # noqa: F811
+    api: FakeApi,
     tmp_path: Path,
 ) -> None:
     where = ("--kubeconfig", api.kubeconfig(tmp_path), "--context=fake", "--run-dir", tmp_path / "second")

@@ -16,7 +16,7 @@ from evenkeel.chaos.experiment import observation
 from evenkeel.chaos.history import follower
 from evenkeel.cli import prove, report
 from tests.chaos.clients.prober.servers import http_server, response
-from tests.chaos.testing.test_own_changes import Shop, cluster, shop  # noqa: F401
+from tests.testing.test_own_changes import Shop, cluster, shop  # noqa: F401
 
 pytestmark = pytest.mark.integration(waits=True)
 
