@@ -91,7 +91,7 @@ def disrupt(plane: ControlPlane, number: int) -> None:
 def resident_mib(observer: psutil.Process) -> tuple[float, float]:
     """Return the resident memory of the observer, and that of its child processes."""
     try:
-        return observer.memory_info().rss / MIB, sum(each.memory_info().rss for each in observer.children()) / MIB
+        return observer.memory_info().rss / MIB, sum(child.memory_info().rss for child in observer.children()) / MIB
     except psutil.Error:
         return 0.0, 0.0
 
@@ -159,8 +159,8 @@ def main() -> int:
         lines, peak = observe(plane, directory, minutes * 60)
         run = model.decode((directory / "run.json").read_bytes())
         samples = (directory / SAMPLES_FILE).stat().st_size / MIB
-    outages = sum(len(target.outage_windows) for each in run.experiments for target in each.targets)
-    requests = sum(target.requests for each in run.experiments[-1:] for target in each.targets)
+    outages = sum(len(target.outage_windows) for experiment in run.experiments for target in experiment.targets)
+    requests = sum(target.requests for experiment in run.experiments[-1:] for target in experiment.targets)
     print(f"{requests} requests ({samples:.1f} MiB), {len(run.experiments) - 1} listed events, {outages} outages")
     figures = {
         "while observing": (max(lines), MAX_OBSERVING_MIB),

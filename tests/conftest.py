@@ -137,5 +137,7 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
 def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Keep the faults of these tests, many of which must fail, from deciding the exit code of this run."""
     report = yield
-    report.user_properties = [each for each in report.user_properties if each[0] not in MEASUREMENT_PROPERTIES]
+    report.user_properties = [
+        user_property for user_property in report.user_properties if user_property[0] not in MEASUREMENT_PROPERTIES
+    ]
     return report

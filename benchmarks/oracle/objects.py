@@ -87,7 +87,9 @@ def _unmerge_label_keys(value: Any) -> None:
     elif isinstance(value, dict) and "matchLabelKeys" in value:
         selector = value["labelSelector"]
         expressions = selector.get("matchExpressions", ())
-        selector["matchExpressions"] = [each for each in expressions if each["key"] not in value["matchLabelKeys"]]
+        selector["matchExpressions"] = [
+            expression for expression in expressions if expression["key"] not in value["matchLabelKeys"]
+        ]
     elif isinstance(value, dict):
         _unmerge_label_keys(list(value.values()))
 
@@ -121,7 +123,7 @@ def without_workloads(manifests: Sequence[Manifest], names: Collection[str]) -> 
     """Return the objects without the named workloads, what belongs to them, and the namespaces that become empty."""
     kept = [manifest for manifest in manifests if workload_name(manifest) not in names]
     namespaces = {manifest["metadata"].get("namespace") for manifest in kept}
-    return [each for each in kept if each["kind"] != "Namespace" or each["metadata"]["name"] in namespaces]
+    return [obj for obj in kept if obj["kind"] != "Namespace" or obj["metadata"]["name"] in namespaces]
 
 
 def without_nodes(manifests: Sequence[Manifest], names: Collection[str]) -> list[Manifest]:

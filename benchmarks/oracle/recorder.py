@@ -127,7 +127,11 @@ def _disrupted_objects(recording: Recording, run: Run) -> tuple[str, ...]:
         return tuple(node for node, zone in _zones_by_node(recording).items() if zone in run.targets)
     if run.scenario is Scenario.ROLLOUT:
         workloads = objects.of_kind(recording.objects, *objects.WORKLOAD_KINDS)
-        return tuple(f"{each['kind']} {objects.key(each)}" for each in workloads if objects.key(each) in run.targets)
+        return tuple(
+            f"{workload['kind']} {objects.key(workload)}"
+            for workload in workloads
+            if objects.key(workload) in run.targets
+        )
     return tuple(run.targets)
 
 

@@ -33,10 +33,10 @@ def condense(source: Path, release: str) -> str:
     definitions = json.loads((source / "api/openapi-spec/swagger.json").read_text())["definitions"]
     enums = _enums((source / "pkg/generated/openapi/zz_generated.openapi.go").read_text())
     kinds = {
-        f"{each['group']}/{each['version']} {each['kind']}".lstrip("/"): _short_name(name)
+        f"{gvk['group']}/{gvk['version']} {gvk['kind']}".lstrip("/"): _short_name(name)
         for name, definition in definitions.items()
-        for each in definition.get("x-kubernetes-group-version-kind", ())
-        if _STABLE_VERSION.fullmatch(each["version"])
+        for gvk in definition.get("x-kubernetes-group-version-kind", ())
+        if _STABLE_VERSION.fullmatch(gvk["version"])
         and definition.get("properties", {}).get("metadata", {}).get("$ref", "").endswith(".ObjectMeta")
     }
     by_name = {_short_name(name): definition for name, definition in definitions.items()}
@@ -47,7 +47,7 @@ def condense(source: Path, release: str) -> str:
         if name in by_name and name not in types:
             fields = by_name[name].get("properties", {})
             types[name] = {key: _type_of(field, enums.get((name, key), "")) for key, field in fields.items()}
-            pending += [each.lstrip("[]{}") for each in types[name].values()]
+            pending += [field_type.lstrip("[]{}") for field_type in types[name].values()]
     return f'{{"release": "{release}",\n"kinds": {_lines(kinds)},\n"types": {_lines(types)}}}\n'
 
 

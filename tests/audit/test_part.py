@@ -32,7 +32,7 @@ def service(name: str, team: str, *, robust: bool, calls: str = "") -> list[dict
     namespace, _, short_name = name.partition("/")
     source = (TUTORIAL / ("web-fixed.yaml" if robust else "web.yaml")).read_text()
     objects = list(yaml.safe_load_all(source.replace("shop", namespace).replace("web", short_name)))
-    [deployment] = [each for each in objects if each["kind"] == "Deployment"]
+    [deployment] = [manifest for manifest in objects if manifest["kind"] == "Deployment"]
     deployment["metadata"]["labels"] = {"team": team} if team else {}
     if calls:
         deployment["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "API_URL", "value": calls}]
@@ -52,7 +52,12 @@ def audit(directory: Path, *options: str) -> Run:
 
 
 def failing_objects(run: Run) -> set[str]:
-    return {each.object for control in run.controls for each in control.findings if not each.advice and not each.waiver}
+    return {
+        finding.object
+        for control in run.controls
+        for finding in control.findings
+        if not finding.advice and not finding.waiver
+    }
 
 
 @pytest.fixture(scope="module")
@@ -167,7 +172,7 @@ def test_every_format_names_the_owner(shop: Path) -> None:
     assert "| green | 1 | 1 |  | 1 |  |" in markdown.render(run)
     assert '<property name="owner:green" value="1 of 1 services failing, 1 finding"/>' in junit.render(run)
     assert {"owner": "green"} in [
-        each.get("properties") for each in json.loads(sarif.render(run))["runs"][0]["results"]
+        result.get("properties") for result in json.loads(sarif.render(run))["runs"][0]["results"]
     ]
     assert "owner: green" in openreports.render(run)
     assert ',owner="green"} 1.0' in openmetrics.render(run)

@@ -25,7 +25,7 @@ from evenkeel.base.result.verdict import exit_code_for, exit_code_of_parts, merg
     ],
 )
 def test_the_worst_verdict_decides_in_any_order(verdicts: str, merged: str, code: int) -> None:
-    parts = [Verdict(each) for each in verdicts.split()]
+    parts = [Verdict(verdict) for verdict in verdicts.split()]
     assert merge(parts) == merge(reversed(parts)) == merged
     assert exit_code_for(parts) == code
 
@@ -54,7 +54,7 @@ def test_a_whole_has_evaluated_nothing_only_if_no_part_has_evaluated_anything() 
 
 
 def controls(*verdicts: str, control_id: str = "APP-01") -> list[Control]:
-    return [Control(id=control_id, title="", verdict=Verdict(each)) for each in verdicts]
+    return [Control(id=control_id, title="", verdict=Verdict(verdict)) for verdict in verdicts]
 
 
 FAILED_CELL = plan.Tested(subject=plan.Subject("shop/web"), at="", verdict=Verdict.FAIL, revision="")

@@ -131,7 +131,7 @@ class FakeKubelet:
         self.processes[pod].kill()
         self.processes[pod].wait()
         container_status = {"name": "main", "state": {"terminated": {"reason": reason, "exitCode": 137}}}
-        manifest = next(each for each in self.started if each["metadata"]["name"] == pod)
+        manifest = next(started for started in self.started if started["metadata"]["name"] == pod)
         manifest["status"] = {"phase": "Failed", "containerStatuses": [container_status]}
 
     def signal(self, number: signal.Signals) -> None:

@@ -57,7 +57,7 @@ def test_values_for_kind_reach_helm_and_not_the_audit(tmp_path: Path) -> None:
     assert step.release is not None
     assert (step.release.set_values, planned.namespaces) == (("web.count=2",), ["a"])
     assert "migrate:1" in step.images
-    assert [each.spec.replicas for each in read(tmp_path)[0].snapshot.list_objects(Deployment)] == [5]
+    assert [workload.spec.replicas for workload in read(tmp_path)[0].snapshot.list_objects(Deployment)] == [5]
 
 
 @pytest.mark.integration
@@ -73,8 +73,8 @@ def test_a_chart_without_lasting_objects_is_installed_or_is_a_gap(
 
 def test_only_the_containers_of_a_pod_have_a_pull_policy() -> None:
     custom = {"spec": {"plugins": [{"name": "a", "image": "a"}], "pod": {"containers": [{"name": "b", "image": "b"}]}}}
-    assert [each["image"] for each in installation.containers(custom)] == ["a", "b"]
-    assert [each["image"] for each in installation.pod_containers(custom)] == ["b"]
+    assert [container["image"] for container in installation.containers(custom)] == ["a", "b"]
+    assert [container["image"] for container in installation.pod_containers(custom)] == ["b"]
 
 
 def test_the_installer_keeps_waiting_after_a_failed_read(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -94,7 +94,7 @@ def test_sources_for_kind_replace_the_others_and_prerequisites_are_not_tested(tm
     kind = "{sources: [{files: b.yaml}], prerequisites: [{files: db.yaml, namespace: cloud}]}"
     planned = plan(tmp_path, f"{{files: a.yaml, kind: {kind}}}", files)
     steps = (*planned.prerequisites, *planned.steps)
-    assert [each.name for step in steps for each in step.documents] == ["migrate", "small"]
+    assert [document.name for step in steps for document in step.documents] == ["migrate", "small"]
     assert "cloud" not in planned.namespaces
 
 
@@ -102,7 +102,7 @@ def test_sources_for_kind_replace_the_others_and_prerequisites_are_not_tested(tm
 @pytest.mark.usefixtures("renderers")
 def test_a_gitops_resource_is_replaced_by_what_it_installs(tmp_path: Path) -> None:
     files = {"c/sync.yaml": flux_bootstrap("c"), "c/web.yaml": WEB}
-    assert [each.kind for each in plan(tmp_path, "{flux: c}", files).steps[0].documents] == ["Deployment"]
+    assert [document.kind for document in plan(tmp_path, "{flux: c}", files).steps[0].documents] == ["Deployment"]
 
 
 @pytest.mark.integration
@@ -110,7 +110,7 @@ def test_a_gitops_resource_is_replaced_by_what_it_installs(tmp_path: Path) -> No
 def test_values_for_kind_leave_the_files_beside_a_chart_alone(tmp_path: Path) -> None:
     environment = "{sources: [{chart: shop}, {files: a.yaml}], kind: {set: {web.count: 2}}}"
     steps = plan(tmp_path, environment, SHOP | {"a.yaml": WEB}).steps
-    assert [each.release is not None for each in steps] == [True, False]
+    assert [step.release is not None for step in steps] == [True, False]
 
 
 def test_values_for_kind_are_refused_without_a_chart(tmp_path: Path) -> None:
@@ -138,7 +138,7 @@ def test_a_failed_installer_gives_an_obstacle_without_secrets(tmp_path: Path, er
     [([Verdict.NOT_APPLICABLE], 5, 0), ([Verdict.UNKNOWN], 0, 5), ([Verdict.FAIL], 1, 1), ([], 0, 5)],
 )
 def test_tests_that_are_unknown_or_all_skipped_do_not_pass(verdicts: list[Verdict], given: int, code: int) -> None:
-    controls = [model.Control(id="ELA-13", title="", verdict=each) for each in verdicts]
+    controls = [model.Control(id="ELA-13", title="", verdict=verdict) for verdict in verdicts]
     assert session_code(model.Run(id="", started=model.timestamp(), controls=controls), given) == code
 
 
@@ -195,8 +195,8 @@ def test_an_environment_on_kind_never_reaches_the_real_systems_of_the_policy(
     monkeypatch.setattr("evenkeel.chaos.context.settings._installed_services", lambda *_: {"shop/web"})
     of_faults = Settings(cluster=cluster, profile="kind", policy=policy, environment="staging").load_profile()
     of_tests = opening.read_policy(opening.InputOptions(cluster=cluster, policy=policy, environment=["staging"]), {})
-    for each in (of_faults, of_tests):
-        assert ("real.example" in str(msgspec.to_builtins(each))) == bool(on_kind.ignored(each)) == is_used
+    for profile in (of_faults, of_tests):
+        assert ("real.example" in str(msgspec.to_builtins(profile))) == bool(on_kind.ignored(profile)) == is_used
 
 
 def test_a_probed_service_is_undeclared_only_if_no_environment_has_it(tmp_path: Path) -> None:
@@ -245,14 +245,14 @@ def run(root: Path, arguments: str, clusters: str = "") -> tuple[int, list[str]]
 )
 def test_nothing_is_created_or_deleted_for_an_invalid_request(tmp_path: Path, arguments: str, clusters: str) -> None:
     code, calls = run(tmp_path, arguments, clusters)
-    assert (code, [each for each in calls if not each.startswith("get")]) == (4, [])
+    assert (code, [call for call in calls if not call.startswith("get")]) == (4, [])
 
 
 @pytest.mark.integration
 def test_a_run_without_its_cluster_is_unknown_and_leaves_the_users_kubeconfig_alone(tmp_path: Path) -> None:
     code, calls = run(tmp_path, COMMAND, "other")
     assert (code, model.decode((tmp_path / "out/run.json").read_bytes()).summary.verdict) == (5, Verdict.UNKNOWN)
-    assert [each.split()[0] for each in calls if "users-own" not in each] == ["get", "create", "export", "delete"]
+    assert [call.split()[0] for call in calls if "users-own" not in call] == ["get", "create", "export", "delete"]
 
 
 @pytest.mark.integration

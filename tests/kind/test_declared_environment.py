@@ -52,7 +52,7 @@ def test_what_cannot_start_is_named_and_unknown(tmp_path: Path) -> None:
     ]
     hook = manifest("v1", "Pod", "migrate", restartPolicy="Never", containers=[{"name": "a", "image": ABSENT_IMAGE}])
     hook["metadata"]["annotations"] = {"helm.sh/hook": "pre-install"}
-    files = {f"k8s/{number}.json": json.dumps(each) for number, each in enumerate(objects)}
+    files = {f"k8s/{number}.json": json.dumps(obj) for number, obj in enumerate(objects)}
     files |= {
         "c/Chart.yaml": CHART,
         "c/templates/hook.yaml": json.dumps(hook, indent=1),
@@ -67,8 +67,8 @@ def test_what_cannot_start_is_named_and_unknown(tmp_path: Path) -> None:
     code = subprocess.run(command, cwd=tmp_path, check=False).returncode
 
     run = model.decode((tmp_path / "out/run.json").read_bytes())
-    [install] = [each for each in run.controls if each.id == "install"]
-    assert {each.object: cause for each in install.doubts for cause in Cause if each.message.endswith(cause)} == {
+    [install] = [control for control in run.controls if control.id == "install"]
+    assert {doubt.object: cause for doubt in install.doubts for cause in Cause if doubt.message.endswith(cause)} == {
         "Deployment a/image": Cause.IMAGE,
         "Deployment a/env": Cause.CONFIGURATION,
         "Deployment a/tls": Cause.CONFIGURATION,

@@ -53,7 +53,9 @@ def test_restarting_every_worker_shows_the_outages_that_curl_sees(bare_kind: Clu
         deployed_on(rest, single, f"http://{address}:{single.node_port}") as fragile,
         deployed_on(rest, well_built, f"http://{address}:{well_built.node_port}") as robust,
     ):
-        probes = {each.app: [{"url": each.app_url}, {"path": "/hostname"}] for each in (fragile, robust)}
+        probes = {
+            deployment.app: [{"url": deployment.app_url}, {"path": "/hostname"}] for deployment in (fragile, robust)
+        }
         (tmp_path / "policy.yaml").write_text(yaml.safe_dump({"inside": ["service"], "probes": probes}))
         environment = os.environ | {
             "CONTEXT": str(bare_kind.context),
@@ -104,6 +106,8 @@ def test_probe_pods_see_an_outage_of_cluster_dns(bare_kind: Cluster, tmp_path: P
         finished = subprocess.run(command, capture_output=True, text=True)
     sys.stdout.write(finished.stderr + finished.stdout)
     run = model.decode((tmp_path / "run.json").read_bytes())
-    [(experiment, target)] = [(each, target) for each in run.experiments for target in each.targets if target.failed]
+    [(experiment, target)] = [
+        (candidate, target) for candidate in run.experiments for target in candidate.targets if target.failed
+    ]
     assert (target.service, "coredns" in experiment.target) == ("DNS", True)
     assert target.longest_outage_s > 10

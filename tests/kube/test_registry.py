@@ -92,8 +92,8 @@ def test_an_audit_fails_for_an_image_that_the_registry_lacks_only_if_it_may_ask(
         for flags, verdict in (([], "not-applicable"), (["--check-images"], "fail")):
             command = [sys.executable, "-m", "evenkeel", "audit", file, "-o", "json", "--controls=APP-42", *flags]
             run = json.loads(subprocess.run(command, cwd=tmp_path, capture_output=True, check=False).stdout)
-            assert [each["verdict"] for each in run["controls"]] == [verdict]
-            cells = {each["loss"]: each["effect"] for each in run["matrix"]["rows"][0]["cells"]}
+            assert [control["verdict"] for control in run["controls"]] == [verdict]
+            cells = {cell["loss"]: cell["effect"] for cell in run["matrix"]["rows"][0]["cells"]}
             assert (cells["rollout"] == "stuck") == bool(flags)
     assert availability(images[0]) is UNKNOWN
 
@@ -174,7 +174,7 @@ def test_the_number_and_the_time_of_requests_are_limited(monkeypatch: pytest.Mon
     monkeypatch.setattr(client, "MAX_IMAGES", 2)
     with scripted(lambda *_: (200, {}, {})) as (host, seen):
         answers = client.check_images(f"{host}/web:{tag}" for tag in range(3))
-    assert ([each.availability for each in answers.values()], len(seen)) == ([AVAILABLE, AVAILABLE, UNKNOWN], 2)
+    assert ([answer.availability for answer in answers.values()], len(seen)) == ([AVAILABLE, AVAILABLE, UNKNOWN], 2)
     monkeypatch.setattr(client, "TOTAL_TIMEOUT_S", 0.1)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         started = time.monotonic()

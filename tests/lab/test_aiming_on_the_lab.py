@@ -39,7 +39,7 @@ def test_a_budget_holds_a_drain_until_it_is_relaxed(lab: Lab, chaos: Chaos) -> N
     web.rest.merge(path, {"spec": {"minAvailable": None, "maxUnavailable": 0}})
     try:
         with chaos.fault("node-drain", on=f"node/{pod.spec.node_name}", target="blocked") as drain:
-            assert pod.name in [each.name for each in web.app_pods() if each.ready]
+            assert pod.name in [app_pod.name for app_pod in web.app_pods() if app_pod.ready]
             web.rest.merge(path, original)
             drain.wait_for_recovery(within_s=120)
             assert web.pod(pod.namespace, pod.name) is None

@@ -104,7 +104,10 @@ def delivery_problems(access: SystemAccess, release: str = "v1") -> list[str]:
     app_status = access.rest.get(APPLICATION, dict).get("status", {})
     state = app_status.get("sync", {}).get("status"), app_status.get("health", {}).get("status")
     if state != ("Synced", "Healthy"):
-        return [f"the Application is {state}", *(each["message"] for each in app_status.get("conditions", ()))]
+        return [
+            f"the Application is {state}",
+            *(condition["message"] for condition in app_status.get("conditions", ())),
+        ]
     labels = access.rest.get(DEPLOYMENT, dict)["spec"]["template"]["metadata"]["labels"]
     if labels["release"] != release:
         return [f"release {labels['release']} runs"]

@@ -122,7 +122,7 @@ def test_a_chosen_service_that_gets_no_request_is_no_pass(lab: Lab, tmp_path: Pa
             subprocess.run([sys.executable, "-m", "evenkeel", "prove", *options, *more], capture_output=True, text=True)
             for more in ([], ["-n", namespace], ["-n", namespace, "--probe-pods"])
         ]
-    assert [each.returncode for each in runs] == [0, 5, 0], [each.stdout + each.stderr for each in runs]
+    assert [process.returncode for process in runs] == [0, 5, 0], [process.stdout + process.stderr for process in runs]
 
 
 def kubectl(lab: Lab, line: str, *, check: bool = True) -> str:
@@ -177,7 +177,7 @@ def test_an_observer_sees_a_rollout_after_a_new_token_and_an_api_restart_and_ctr
     assert "no probe pod observed" not in output
     assert f"{app.app} lost Pod" in news
     assert kubectl(lab, f"get pods,configmaps -A -o name -l {RUN_ID_LABEL}") == ""
-    [rollout] = [each for each in run.experiments if each.name == "rollout"]
+    [rollout] = [experiment for experiment in run.experiments if experiment.name == "rollout"]
     assert rollout.target == app.app
     assert (f"service {app.app}" in [target.name for target in rollout.targets]) == (verbs == "*")
     assert all(target.requests for target in rollout.targets)

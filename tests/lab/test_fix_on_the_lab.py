@@ -115,5 +115,7 @@ def test_the_fix_alone_removes_the_measured_outages(
     figures = "\n".join(f"{name}: {before[name].impact} → {after[name].impact}" for name in SCENARIOS)
     with capsys.disabled():
         print(f"\n{fixed.stdout}\nMeasured before and after the fix:\n{figures}")  # noqa: T201
-    assert all(each.impact.effect is Effect.OUT for each in before.values()), figures
-    assert not any(each.impact.effect is Effect.OUT or each.over_limit for each in after.values()), figures
+    assert all(measurement.impact.effect is Effect.OUT for measurement in before.values()), figures
+    assert not any(
+        measurement.impact.effect is Effect.OUT or measurement.over_limit for measurement in after.values()
+    ), figures

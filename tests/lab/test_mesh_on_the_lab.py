@@ -38,9 +38,9 @@ def shop(lab: Lab) -> Iterator[tuple[SystemAccess, str]]:
 
 def missing(access: SystemAccess) -> list[str]:
     found = [
-        each
+        problem
         for name in ("shop-v1", "shop-v2", "gateway")
-        for each in readiness.workload_missing(access.rest, f"{SHOP}/{name}")
+        for problem in readiness.workload_missing(access.rest, f"{SHOP}/{name}")
     ]
     return found or ([] if status(f"http://{access.address(NODE_PORT)}/hostname") == 200 else ["the gateway's route"])
 

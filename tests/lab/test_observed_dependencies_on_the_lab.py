@@ -81,6 +81,8 @@ def test_a_dependency_that_only_the_locustfile_uses_is_found_and_is_not_soft(lab
         output = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False, timeout=900).stdout
     plan = model.decode((tmp_path / "run" / "run.json").read_bytes()).plan
     assert plan is not None
-    assert [(each.kind, each.dependency) for each in plan.weaknesses] == [("hidden-dependency", "store/tax")], output
+    assert [(weakness.kind, weakness.dependency) for weakness in plan.weaknesses] == [
+        ("hidden-dependency", "store/tax")
+    ], output
     assert "soft" not in output
     assert "GET buy: failed for" in output

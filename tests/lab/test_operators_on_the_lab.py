@@ -77,5 +77,8 @@ def test_pod_failure_and_canary_release_of_an_argo_rollout_match_their_estimates
         replica_sets = kubectl(lab, "get", "replicasets", "-ncanary", "-oname").split()
     run = model.decode((tmp_path / "run" / "run.json").read_bytes())
     assert run.plan is not None
-    assert {(each.subject.column, each.verdict) for each in run.plan.tested} == {("pod", "pass"), ("rollout", "pass")}
+    assert {(tested.subject.column, tested.verdict) for tested in run.plan.tested} == {
+        ("pod", "pass"),
+        ("rollout", "pass"),
+    }
     assert len(replica_sets) == 1, "the test revision is left"

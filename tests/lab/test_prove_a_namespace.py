@@ -64,9 +64,11 @@ def test_one_command_names_exactly_the_planted_weaknesses_with_shared_faults(
     output = result.stdout + result.stderr
     run = model.decode((tmp_path / "runs" / "latest" / "run.json").read_bytes())
     assert run.plan is not None
-    assert {(each.kind, each.service, each.dependency) for each in run.plan.weaknesses} == expected, output
+    assert {(weakness.kind, weakness.service, weakness.dependency) for weakness in run.plan.weaknesses} == expected, (
+        output
+    )
     assert len(measurements.read(tmp_path / measurements.FILE_NAME)) == DEPENDENCY_COUNT, output
-    tested = Counter(each.subject.column for each in run.plan.tested)
+    tested = Counter(entry.subject.column for entry in run.plan.tested)
     assert set(tested) >= {"dependency", "pod", "rollout", "crash", "node", "drain"}, output
     assert min(tested["pod"], tested["rollout"]) > SERVICE_COUNT / 2, output
     plan = re.search(r"Plan for store: (?P<faults>\d+) faults for (?P<tests>\d+) of", output)

@@ -145,12 +145,12 @@ def test_unauthenticated_and_excessive_requests_are_rejected(access: SystemAcces
             responses[status(f"{client.url}/orders/tea", "POST")] += 1
 
     clients = [Thread(target=flood) for _ in range(8)]
-    for each in clients:
-        each.start()
+    for thread in clients:
+        thread.start()
     time.sleep(3)
     stop_event.set()
-    for each in clients:
-        each.join()
+    for thread in clients:
+        thread.join()
     assert responses[429], responses
 
 

@@ -82,7 +82,7 @@ EXAMPLE = Matrix(
             workloads=["Deployment shop/cart"],
             cells=_ok_cells(
                 outage_cell(Scenario.POD, 4),
-                *(replace(outage_cell(each, 358), fix=CLEARED) for each in (Scenario.NODE, Scenario.ZONE)),
+                *(replace(outage_cell(scenario, 358), fix=CLEARED) for scenario in (Scenario.NODE, Scenario.ZONE)),
             ),
         ),
         Row(

@@ -35,7 +35,7 @@ NO_TIME = Untested(Subject("shop/web", Scenario.POD), Omission.NO_TIME, "the tim
 
 def planned(*weaknesses: Weakness, **fields: Any) -> Run:
     """Return a run with two tests that found `weaknesses`. `fields` are further ones of its `PlanResult`."""
-    verdict = Verdict.FAIL if any(not each.accepted_by for each in weaknesses) else Verdict.PASS
+    verdict = Verdict.FAIL if any(not weakness.accepted_by for weakness in weaknesses) else Verdict.PASS
     rollout = Cell(scenario=Scenario.ROLLOUT, fault="F-02", effect=Effect.OK, allowed_s=5)
     no_api = replace(outage_cell(Scenario.CONTROL_PLANE, None), causes=[ONE_NODE])
     rows = [

@@ -97,8 +97,12 @@ def test_every_format_names_every_failed_test(audited: tuple[Path, subprocess.Co
         "markdown": (directory / "summary.md").read_text().replace("&#95;", "_"),
         "html": (directory / "report.html").read_text(),
         "junit": [case.get("name") for case in junit.iterfind(".//testcase[failure]")],
-        "allure": [each["name"] for each in allure if each["status"] == "failed"],
-        "sarif": [each for each in json.loads(sarif.render(run))["runs"][0]["results"] if each["level"] == "error"],
+        "allure": [allure_result["name"] for allure_result in allure if allure_result["status"] == "failed"],
+        "sarif": [
+            sarif_result
+            for sarif_result in json.loads(sarif.render(run))["runs"][0]["results"]
+            if sarif_result["level"] == "error"
+        ],
         "csv": [line for line in csv.render(run).splitlines() if ",fail," in line],
         "openmetrics": [line for line in openmetrics.render(run).splitlines() if line.endswith(" 2.0")],
         "openreports": openreports.render(run),
@@ -135,7 +139,7 @@ def test_pytest_records_the_same_failures(tmp_path: Path, options: tuple[str, ..
     run = runs.read_run(tmp_path / "out" / "run.json")
     assert (result.returncode, run.state, failed_tests(run)) == (1, State.FINISHED, FAILED), result.stdout
     allure = [json.loads(file.read_text()) for file in tmp_path.glob("allure/*-result.json")]
-    assert any("own/test_call.py" in each["name"] for each in allure)
+    assert any("own/test_call.py" in allure_result["name"] for allure_result in allure)
 
 
 def test_a_test_that_crashes_its_worker_fails_the_run(tmp_path: Path) -> None:

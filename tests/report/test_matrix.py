@@ -74,7 +74,10 @@ def test_the_services_of_one_workload_are_counted_once() -> None:
 def test_headline_with_a_gap_counts_certain_and_possible_allowed_outages_apart(
     possible: list[bool], sentence: str
 ) -> None:
-    rows = [Row(name=str(n), cells=[outage_cell(Scenario.NODE, 4, possible=each)]) for n, each in enumerate(possible)]
+    rows = [
+        Row(name=str(n), cells=[outage_cell(Scenario.NODE, 4, possible=is_possible)])
+        for n, is_possible in enumerate(possible)
+    ]
     assert matrix.headline(Matrix(rows=[*rows, Row(name="chart db", gap=True)])) == (
         f"The impact of failures is only partly known. {sentence}; that is within the limit."
     )

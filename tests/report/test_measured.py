@@ -273,7 +273,9 @@ def test_the_chance_outcome_of_a_few_requests_does_not_refute_a_share(
     responses: str, share: float, agreement: str
 ) -> None:
     """The probe sends two requests a second, and `x` is one that fails."""
-    timeline = [model.Bucket(n / 2, int(each == "."), int(each == "x"), None) for n, each in enumerate(responses)]
+    timeline = [
+        model.Bucket(n / 2, int(response == "."), int(response == "x"), None) for n, response in enumerate(responses)
+    ]
     cell = replace(ONE_THIRD, seconds=5, share=share)
     measurement = worst_measurement(CART, cell, [experiment(target(0, timeline=timeline))])
     assert measurement is not None

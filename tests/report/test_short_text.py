@@ -36,7 +36,7 @@ def test_what_was_probed_is_said_once(run: Run) -> None:
 
 
 def test_prometheus_does_not_confirm_a_fault_that_it_contradicts(run: Run) -> None:
-    [fault] = [each for each in run.experiments if each.corroboration.observations]
+    [fault] = [experiment for experiment in run.experiments if experiment.corroboration.observations]
     run.experiments = [fault]
     fault.checks = [Check(name=RECOVERY_CHECK, verdict=Verdict.NOT_APPLICABLE)]
     assert "from 0 of 1 fault. It lacks the series for 1" in words(short_text.render([run]))

@@ -68,9 +68,9 @@ def read(root: Path, resources: str, files: dict[str, str] | None = None) -> lis
 
 def installed(environments: list[Environment]) -> dict[str, int | None]:
     return {
-        f"{environment.name}:{each.namespace}/{each.name}".removeprefix(".:"): each.spec.replicas
+        f"{environment.name}:{workload.namespace}/{workload.name}".removeprefix(".:"): workload.spec.replicas
         for environment in environments
-        for each in environment.snapshot.list_objects(Deployment)
+        for workload in environment.snapshot.list_objects(Deployment)
     }
 
 
@@ -209,7 +209,7 @@ def test_kustomize_options_and_the_override_file_edit_the_kustomization(tmp_path
     (environment,) = read(tmp_path, application(path="web", kustomize=options), files)
     assert installed([environment]) == {"shop/eu-web": 2}
     (web,) = environment.snapshot.list_objects(Deployment)
-    assert [each.image for each in web.spec.template.spec.containers or ()] == ["images.example:5000/web:2"]
+    assert [container.image for container in web.spec.template.spec.containers or ()] == ["images.example:5000/web:2"]
 
 
 @pytest.mark.integration
@@ -289,4 +289,4 @@ def test_a_kustomization_that_lists_its_own_application_runs_once(tmp_path: Path
         "apps/web/web.yaml": deployment("web"),
     }
     (environment,) = read_environments([write(tmp_path, files)], RenderOptions())
-    assert [each.reference for each in environment.snapshot.list_objects(Deployment)] == ["Deployment shop/web"]
+    assert [workload.reference for workload in environment.snapshot.list_objects(Deployment)] == ["Deployment shop/web"]

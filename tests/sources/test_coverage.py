@@ -120,7 +120,9 @@ def test_environments_have_their_own_runs_and_the_worst_exit_code(
     assert environment_audits.exit_code(results) == 1
     assert sorted(file.parent.name for file in tmp_path.glob("out/*/report.html")) == ["prod-eu", "prod-us"]
     audit_output.print_results(results, "json")
-    verdicts = {each["name"]: each["summary"]["verdict"] for each in json.loads(capfd.readouterr().out)["environments"]}
+    verdicts = {
+        entry["name"]: entry["summary"]["verdict"] for entry in json.loads(capfd.readouterr().out)["environments"]
+    }
     assert verdicts == {"prod-us": "pass", "prod-eu": "fail"}
 
     assert suite_runner.audit([f"--manifests={tmp_path / 'repo'}"]).exit_code == 4

@@ -39,7 +39,7 @@ def test_environments_keep_their_order_and_other_files_are_only_listed(tmp_path:
         "old/x/a.yaml": "apiVersion: v1\nkind: [",
     }
     environments = declared(tmp_path, "{z: {files: a}, prod: {files: b}}", files)
-    assert [(each.name, each.snapshot.gaps, each.outside) for each in environments] == [
+    assert [(environment.name, environment.snapshot.gaps, environment.outside) for environment in environments] == [
         ("z", [], ["old"]),
         ("prod", [], ["old"]),
     ]
@@ -85,7 +85,7 @@ def test_an_ambiguous_declaration_is_refused_with_its_line(tmp_path: Path, keys:
 
 def test_a_dump_is_read_only_if_it_is_named(tmp_path: Path) -> None:
     write(tmp_path, {**FORMATS["troubleshoot-arrays"], ".git/HEAD": "", "a/web.yaml": WEB})
-    assert not any(each.snapshot.live for each in read(tmp_path))
+    assert not any(environment.snapshot.live for environment in read(tmp_path))
     assert declared(tmp_path, "{p: {dump: all.yaml}}", dict(FORMATS["yaml"]))[0].snapshot.live
 
 

@@ -328,13 +328,19 @@ def test_dumps_of_two_clusters_stay_apart(tmp_path: Path) -> None:
     text = FORMATS["json"]["all.json"]
     write(tmp_path, {"prod/all.json": text, "staging/all.json": text.replace('"uid": "', '"uid": "other-')})
     environments = read_environments([tmp_path], RenderOptions())
-    assert {each.name: len(each.snapshot) for each in environments} == {"prod": len(CLUSTER), "staging": len(CLUSTER)}
+    assert {environment.name: len(environment.snapshot) for environment in environments} == {
+        "prod": len(CLUSTER),
+        "staging": len(CLUSTER),
+    }
 
 
 def test_a_dump_in_a_repository_is_not_taken_for_manifests(tmp_path: Path) -> None:
     write(tmp_path, {"k8s/api.yaml": MANIFEST, "incident/all.yaml": FORMATS["yaml"]["all.yaml"]})
     assert read_dump([tmp_path]) is None
-    sizes = {each.snapshot.source: len(each.snapshot) for each in read_environments([tmp_path], RenderOptions())}
+    sizes = {
+        environment.snapshot.source: len(environment.snapshot)
+        for environment in read_environments([tmp_path], RenderOptions())
+    }
     assert sizes == {"manifests": 1}
 
 
@@ -348,14 +354,16 @@ def test_a_dump_in_a_repository_is_not_taken_for_manifests(tmp_path: Path) -> No
     ids=["no pods", "one pod", "one pod and a manifest"],
 )
 def test_what_is_no_dump(tmp_path: Path, files: dict[str, str]) -> None:
-    assert not any(each.snapshot.live for each in read_environments([write(tmp_path, files)], RenderOptions()))
+    assert not any(
+        environment.snapshot.live for environment in read_environments([write(tmp_path, files)], RenderOptions())
+    )
 
 
 @pytest.mark.parametrize(("directory", "layout"), [("pkg/testdata", "yaml"), ("tests", "troubleshoot-arrays")])
 def test_a_dump_among_the_tests_is_only_listed(tmp_path: Path, directory: str, layout: str) -> None:
     files = {f"{directory}/{name}": text for name, text in FORMATS[layout].items()} | {"deploy/api.yaml": MANIFEST}
     environments = read_environments([write(tmp_path, files)], RenderOptions())
-    assert [(each.snapshot.live, bool(each.outside)) for each in environments] == [(False, True)]
+    assert [(environment.snapshot.live, bool(environment.outside)) for environment in environments] == [(False, True)]
 
 
 @pytest.mark.parametrize(("name", "value"), [("all.yaml", "port: 80"), ("all.json", '"port": 80')])
@@ -428,4 +436,4 @@ def test_the_command_that_was_copied_with_a_dump_is_skipped(tmp_path: Path, comm
     (tmp_path / "all.yaml").write_text(f"{command}\n{yaml.safe_dump(listing)}")
     (environment,) = read_environments([tmp_path], RenderOptions())
     assert all(problem.not_dumped for problem in environment.snapshot.problems)
-    assert [each.name for each in environment.snapshot.list_objects(Deployment)] == ["web"]
+    assert [deployment.name for deployment in environment.snapshot.list_objects(Deployment)] == ["web"]

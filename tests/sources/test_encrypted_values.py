@@ -24,7 +24,7 @@ def is_gap(directory: Path, file: str, template: str, values: str = PASSWORD) ->
     files = {"web/values.yaml": "replicas: 1\npassword: ''\n", f"web/{file}": values, "web/templates/b.yaml": template}
     write(directory, chart("web") | files)
     environments = read_environments([directory], RenderOptions())
-    return any(gap.reason == unresolved.ENCRYPTED for each in environments for gap in each.snapshot.gaps)
+    return any(gap.reason == unresolved.ENCRYPTED for environment in environments for gap in environment.snapshot.gaps)
 
 
 @pytest.mark.parametrize(

@@ -52,10 +52,12 @@ def read(path: Path, options: RenderOptions | None = None) -> list[Environment]:
     """Return the environments, after checking that the declaration which `init` would write renders the same."""
     options = options or RenderOptions()
     environments = read_environments([path], options)
-    declared = {each.name: own for each in environments if (own := each.declare())}
+    declared = {environment.name: own for environment in environments if (own := environment.declare())}
     declaration = Declaration(open_repository(path, replace(options, progress=lambda _: None)), declared)
     for found in (
-        each for each in environments if objects_by_reference(each) and path.is_dir() and not each.snapshot.live
+        environment
+        for environment in environments
+        if objects_by_reference(environment) and path.is_dir() and not environment.snapshot.live
     ):
         [again] = rendering.render(declaration, [found.name])
         assert objects_by_reference(again).keys() == objects_by_reference(found).keys(), declared[found.name]
@@ -261,8 +263,8 @@ class TestRendering:
             "db/templates/db.yaml": deployment("db"),
         }
         environments = read(write(tmp_path, files))
-        (gap,) = (gap for each in environments for gap in each.snapshot.gaps)
-        assert [name for each in replicas(environments).values() for name in each] == evaluated
+        (gap,) = (gap for environment in environments for gap in environment.snapshot.gaps)
+        assert [name for counts in replicas(environments).values() for name in counts] == evaluated
         assert gap.reason.endswith("also not evaluated: its subcharts db") == (not evaluated)
 
     def test_an_environment_that_another_one_extends_is_still_evaluated(self, tmp_path: Path) -> None:

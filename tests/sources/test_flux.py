@@ -233,7 +233,9 @@ def test_a_release_that_the_bootstrap_does_not_reach_is_marked_as_not_installed(
         "cluster/all.yaml": kustomization("flux-system", "./cluster") + release,
         "retired/web.yaml": release,
     }
-    purposes = {each.name: each.guess.purpose for each in read(write(tmp_path, CHECKOUT | CHART | files))}
+    purposes = {
+        environment.name: environment.guess.purpose for environment in read(write(tmp_path, CHECKOUT | CHART | files))
+    }
     assert purposes == {"cluster": Purpose.DEPLOYED, "retired": Purpose.NOT_INSTALLED}
 
 
@@ -253,5 +255,7 @@ def test_what_the_bootstrap_does_not_reach_is_marked_as_not_installed(tmp_path: 
         "apps/web/web.yaml": deployment("web", 1),
         "apps/retired/old.yaml": deployment("old", 1),
     }
-    found = {each.guess.purpose: list(counts(each)) for each in read(write(tmp_path, CHECKOUT | files))}
+    found = {
+        environment.guess.purpose: list(counts(environment)) for environment in read(write(tmp_path, CHECKOUT | files))
+    }
     assert found[Purpose.NOT_INSTALLED] == ["Deployment default/old"]

@@ -70,13 +70,15 @@ def test_the_settings_of_a_ci_system_are_not_broken_manifests(tmp_path: Path) ->
 @pytest.mark.parametrize("directory", ["examples", "tests"])
 def test_no_name_hides_a_gap(tmp_path: Path, directory: str) -> None:
     write(tmp_path, {"web.yaml": deployment("web"), f"{directory}/values.yaml": "replicaCount: 1"})
-    assert [gap.name for each in read(tmp_path) for gap in each.snapshot.gaps] == [f"file {directory}/values.yaml"]
+    assert [gap.name for environment in read(tmp_path) for gap in environment.snapshot.gaps] == [
+        f"file {directory}/values.yaml"
+    ]
 
 
 def test_a_budget_among_the_samples_is_evaluated_with_the_workloads_but_does_not_protect_them(tmp_path: Path) -> None:
     environments = read(write(tmp_path, {"deploy/web.yaml": deployment("web"), "examples/budget.yaml": BUDGET}))
     assert replicas(environments) == {"deploy": {"web": 1}, "examples": {"web": 1}}
-    assert [len(each.snapshot.list_objects(PodDisruptionBudget)) for each in environments] == [0, 1]
+    assert [len(environment.snapshot.list_objects(PodDisruptionBudget)) for environment in environments] == [0, 1]
 
 
 @pytest.mark.integration
@@ -92,7 +94,7 @@ def test_no_name_hides_the_values_of_a_chart(tmp_path: Path, file: str) -> None:
         "artifacthub-repo.yml": "owners: []",
     }
     environments = read(write(tmp_path, files | {file: "count: 1"}))
-    assert sorted(each["web"] or 0 for each in replicas(environments).values()) == [1, 2, 3]
+    assert sorted(counts["web"] or 0 for counts in replicas(environments).values()) == [1, 2, 3]
 
 
 def test_a_failing_run_names_what_init_would_only_report(tmp_path: Path) -> None:
@@ -126,7 +128,9 @@ def test_nothing_passes_if_no_environment_gates(tmp_path: Path, files: dict[str,
 def test_the_json_output_has_the_same_keys_for_one_environment_and_for_several(tmp_path: Path) -> None:
     one, several = as_json(tmp_path / "one", {"web.yaml": FRAGILE}), as_json(tmp_path / "several", STAGES)
     assert one.keys() == several.keys()
-    assert [each.keys() for each in several["environments"]] == [each.keys() for each in one["environments"]] * 2
+    assert [environment.keys() for environment in several["environments"]] == [
+        environment.keys() for environment in one["environments"]
+    ] * 2
     assert one["summary"] == several["summary"]
 
 
@@ -135,12 +139,12 @@ def test_the_json_output_has_the_facts_of_all_environments_and_the_verdict_of_th
     tmp_path: Path, gate: str, verdict: str, exit_code: int
 ) -> None:
     run = as_json(tmp_path, STAGES, *policy(tmp_path, STAGING_IS_REPORTED.replace("false", gate)))
-    control = next(each for each in run["controls"] if each["id"] == "APP-01")
+    control = next(candidate for candidate in run["controls"] if candidate["id"] == "APP-01")
     assert (run["summary"]["verdict"], run["summary"]["exit_code"], control["verdict"]) == (verdict, exit_code, verdict)
     (finding,) = control["findings"]
     assert (finding["environment"], finding.get("report_only", False)) == ("staging", verdict == "pass")
     assert {row["environment"] for row in run["matrix"]["rows"]} == {"prod", "staging"}
-    assert {each["name"]: each["verdicts"]["APP-01"] for each in run["environments"]} == {
+    assert {environment["name"]: environment["verdicts"]["APP-01"] for environment in run["environments"]} == {
         "prod": "pass",
         "staging": "fail",
     }
@@ -149,5 +153,5 @@ def test_the_json_output_has_the_facts_of_all_environments_and_the_verdict_of_th
 def test_what_the_unknown_namespace_of_a_robust_service_may_lack_is_only_advice(tmp_path: Path) -> None:
     repository = write(tmp_path, {"web.yaml": ROBUST.replace(", namespace: shop", "")})
     run = json.loads(CliRunner().invoke(app, [str(repository), "--output=json"]).stdout)
-    verdicts = {each["id"]: each["verdict"] for each in run["controls"]}
+    verdicts = {control["id"]: control["verdict"] for control in run["controls"]}
     assert (run["summary"]["verdict"], verdicts["SYS-38"], verdicts["LCM-06"]) == ("pass", "advice", "advice")

@@ -72,7 +72,11 @@ def test_only_hooks_that_stay_installed_are_kept(tmp_path: Path) -> None:
     )
     rendered = render(write(tmp_path, chart("web") | {"web/templates/hooks.yaml": template}))
     assert {document.name for document in rendered.documents} == {"web", "database"}
-    assert [each.name for each in rendered.documents if helm.hook_events(each.content)] == ["database"]
+    assert [
+        rendered_document.name
+        for rendered_document in rendered.documents
+        if helm.hook_events(rendered_document.content)
+    ] == ["database"]
 
 
 def test_a_missing_dependency_is_a_gap_unless_it_is_disabled(tmp_path: Path, file_server: FileServer) -> None:

@@ -41,7 +41,7 @@ def run(*arguments: str) -> Result:
 
 
 def replicas(environment: Environment) -> list[int | None]:
-    return [each.spec.replicas for each in environment.snapshot.list_objects(Deployment)]
+    return [workload.spec.replicas for workload in environment.snapshot.list_objects(Deployment)]
 
 
 def test_without_consent_nothing_runs_and_the_defaults_are_not_judged(tmp_path: Path) -> None:
@@ -58,9 +58,11 @@ def test_without_consent_nothing_runs_and_the_defaults_are_not_judged(tmp_path: 
 def everything(root: Path, files: dict[str, str], *, allowed: bool = False) -> tuple[set[str], set[str]]:
     """Return the names of the Deployments and of the gaps, in all environments."""
     write(root, chart("web") | files)
-    snapshots = [each.snapshot for each in read_environments([root], RenderOptions(allow_helmfile=allowed))]
-    names = {obj.name for each in snapshots for obj in each.list_objects(Deployment)}
-    return names, {gap.name for each in snapshots for gap in each.gaps}
+    snapshots = [
+        environment.snapshot for environment in read_environments([root], RenderOptions(allow_helmfile=allowed))
+    ]
+    names = {obj.name for snapshot in snapshots for obj in snapshot.list_objects(Deployment)}
+    return names, {gap.name for snapshot in snapshots for gap in snapshot.gaps}
 
 
 @pytest.mark.parametrize(
@@ -114,14 +116,17 @@ def test_a_long_line_takes_no_quadratic_time(tmp_path: Path, line: str) -> None:
 def test_values_that_no_environment_applies_are_still_judged(tmp_path: Path) -> None:
     write(tmp_path, {"web/values-prod.yaml": "replicas: 7", "web/values-eu.yaml": "replicas: 8"})
     text = "environments:\n  eu: {}\n---\n" + RELEASE + "  values: [web/values-{{ .Environment.Name }}.yaml]\n"
-    assert sorted(count for each in read(tmp_path, text) for count in replicas(each) if count) == [7, 8]
+    assert sorted(count for environment in read(tmp_path, text) for count in replicas(environment) if count) == [7, 8]
 
 
 def test_each_environment_has_its_own_values_and_hooks_do_not_run(tmp_path: Path) -> None:
     text = "environments:\n  dev: {values: [{pods: 2}]}\n  prod: {values: [{pods: 5}]}\n---\n"
     text += f"hooks: [{{events: [prepare], command: touch, args: [{tmp_path}/ran]}}]\n"
     text += RELEASE + "  set:\n  - name: replicas\n    value: {{ .Values.pods }}\n"
-    assert {each.name: replicas(each) for each in read(tmp_path / "in", text)} == {"dev": [2], "prod": [5]}
+    assert {environment.name: replicas(environment) for environment in read(tmp_path / "in", text)} == {
+        "dev": [2],
+        "prod": [5],
+    }
     assert not (tmp_path / "ran").exists()
 
 

@@ -245,7 +245,9 @@ spec:
 def test_the_schema_of_a_definition_is_built_only_if_a_patch_names_it(tmp_path: Path) -> None:
     def versions(**fields: Any) -> Any:
         rendered = build(tmp_path, {"resources": ["crd.yaml"], **fields}, {"prod/crd.yaml": DEFINITION})
-        return next(each.content["spec"]["versions"] for each in rendered.documents if each.kind != "Deployment")
+        return next(
+            document.content["spec"]["versions"] for document in rendered.documents if document.kind != "Deployment"
+        )
 
     assert versions() == [{"name": "v1", "schema": {"openAPIV3Schema": {}}}]
     patch = json.dumps([{"op": "remove", "path": "/spec/versions/0/schema/openAPIV3Schema/description"}])

@@ -134,4 +134,6 @@ def test_a_patch_that_names_a_schema_with_escapes_gets_all_of_it(tmp_path: Path)
     patch = r'- {op: copy, from: "/spec/versions/0/schema/openAPIV3\x53chema", path: /copy}'
     fields = {"resources": ["crd.yaml"], "patches": [{"target": {"name": "carts.shop.example"}, "patch": patch}]}
     rendered = build(tmp_path, fields, {"prod/crd.yaml": DEFINITION})
-    assert [each.content["copy"]["type"] for each in rendered.documents if each.kind != "Deployment"] == ["object"]
+    assert [document.content["copy"]["type"] for document in rendered.documents if document.kind != "Deployment"] == [
+        "object"
+    ]

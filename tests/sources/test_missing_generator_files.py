@@ -17,6 +17,6 @@ def test_a_secret_lacks_a_key_of_its_type_only_if_all_its_files_were_read(tmp_pa
     generator = {"name": "a", "type": "kubernetes.io/tls", "files": ["tls.crt"], "envs": ["key.env"]}
     files = {"prod/tls.crt": "a"} | ({} if is_missing else {"prod/key.env": "other=b"})
     rendered = build(tmp_path, {"secretGenerator": [generator]}, files)
-    [secret] = (each for each in rendered.documents if each.kind == "Secret")
+    [secret] = (document for document in rendered.documents if document.kind == "Secret")
     assert bool(rendered.gaps) is is_missing
     assert bool(validate(secret.content)) is not is_missing

@@ -20,12 +20,16 @@ BASE = {"base/web.yaml": WEB, "base/kustomization.yaml": "resources: [web.yaml]"
 def left_out(root: Path, files: dict[str, str]) -> dict[str, Purpose]:
     environments = read(write(root, files))
     assert len(environments) > 1
-    return {each.name: each.guess.purpose for each in environments if each not in kept(environments)}
+    return {
+        environment.name: environment.guess.purpose
+        for environment in environments
+        if environment not in kept(environments)
+    }
 
 
 def kept(environments: list[Environment]) -> list[Environment]:
     proposed = {proposal.name for proposal in propose_report_only(environments)}
-    return [each for each in environments if each.name not in proposed]
+    return [environment for environment in environments if environment.name not in proposed]
 
 
 def in_namespace(name: str, namespace: str, count: int = 1) -> str:
@@ -131,19 +135,19 @@ def test_prod_and_production_are_one_environment_unless_they_conflict(tmp_path: 
     files = {"web/prod/all.yaml": WEB, "db/production/all.yaml": deployment("db"), "web/dev/all.yaml": WEB}
     assert replicas(read(write(tmp_path, files))) == {"production": {"web": 1, "db": 1}, "dev": {"web": 1}}
     environments = read(write(tmp_path, {"v2/prod/all.yaml": WEB}))
-    assert {each.name for each in environments} == {"production", "web (prod)", "v2 (prod)", "dev"}
+    assert {environment.name for environment in environments} == {"production", "web (prod)", "v2 (prod)", "dev"}
 
 
 def test_what_no_environment_holds_is_named_after_its_directories(tmp_path: Path) -> None:
     files = {"prod/a.yaml": WEB, "dev/a.yaml": WEB, "logs/a.yaml": deployment("logs"), "dns/a.yaml": deployment("dns")}
-    assert {each.name for each in read(write(tmp_path, files))} == {"prod", "dev", "dns+logs"}
+    assert {environment.name for environment in read(write(tmp_path, files))} == {"prod", "dev", "dns+logs"}
 
 
 def test_namespaces_with_the_same_workloads_are_stages(tmp_path: Path) -> None:
     workloads = [in_namespace("web", "shop-dev"), in_namespace("web", "shop", 3), in_namespace("git", "dev-tools")]
     environments = read(write(tmp_path, {"k8s/all.yaml": "---\n".join(workloads)}))
     assert replicas(environments) == {"k8s": {"web": 3, "git": 1}, "dev": {"web": 1}}
-    assert [each.name for each in kept(environments)] == ["k8s"]
+    assert [environment.name for environment in kept(environments)] == ["k8s"]
 
 
 def declared_sources(root: Path, files: dict[str, str]) -> list[DeclaredSource]:
@@ -283,7 +287,7 @@ class TestRendering:
             "old/db.yaml": deployment("db"),
         }
         environments = read(write(tmp_path, files))
-        assert {each.name: each.rendered_from for each in kept(environments)} == {
+        assert {environment.name: environment.rendered_from for environment in kept(environments)} == {
             "east": "Flux cluster",
             "prod": "plain manifests",
         }
@@ -309,7 +313,7 @@ class TestRendering:
 
     def test_a_chart_is_described_with_its_values(self, tmp_path: Path) -> None:
         files = {"Chart.yaml": CHART, "templates/web.yaml": WEB, "values-large.yaml": "a: 1"}
-        assert {each.rendered_from for each in read(write(tmp_path, files))} == {
+        assert {environment.rendered_from for environment in read(write(tmp_path, files))} == {
             "chart with default values",
             "chart with the values of that name",
         }

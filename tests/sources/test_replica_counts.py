@@ -61,7 +61,7 @@ def test_other_resources_neither_scale_a_workload_nor_are_one(tmp_path: Path, ki
 def test_the_first_lines_say_what_is_scaled_to_zero(tmp_path: Path) -> None:
     write(tmp_path, {"clusters/prod/web.yaml": deployment("web", 0), "clusters/edge/web.yaml": deployment("web")})
     results = environment_audits.audit_all(read_environments([tmp_path], RenderOptions()), [])
-    words = " ".join(short_text.render([each.run for each in results if each.run is not None], width=80).split())
+    words = " ".join(short_text.render([result.run for result in results if result.run is not None], width=80).split())
     assert "Scaled to zero: 1 in prod." in words
     assert "prod (plain manifests): It has workloads that are scaled to zero" in words
 

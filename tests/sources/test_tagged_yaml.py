@@ -37,5 +37,5 @@ EMBEDDED = "- k8s:\n    password: !vault x\n    definition: {kind: Deployment, s
 )
 def test_a_file_with_tags_is_a_gap_only_if_it_may_hold_an_object(tmp_path: Path, text: str, is_gap: bool) -> None:
     write(tmp_path, {"web.yaml": deployment("web"), "other.yaml": text})
-    snapshots = [each.snapshot for each in read_environments([tmp_path], RenderOptions())]
-    assert any(each.problems or each.gaps for each in snapshots) is is_gap
+    snapshots = [environment.snapshot for environment in read_environments([tmp_path], RenderOptions())]
+    assert any(snapshot.problems or snapshot.gaps for snapshot in snapshots) is is_gap

@@ -56,7 +56,7 @@ def test_an_outage_fails_the_test_although_the_tier_allows_it(
     api.app_outage_s = 1.5
     with pytest.raises(pytest.fail.Exception):
         Chaos(with_policy(f"tiers: {{{tiers}}}"), request).assert_survives("pod-kill", max_outage_s=max_outage_s)
-    assert {each["kind"] for each in take_result(request)["targets"] if each["verdict"] == "fail"} == {"app"}
+    assert {target["kind"] for target in take_result(request)["targets"] if target["verdict"] == "fail"} == {"app"}
 
 
 def test_an_outage_fails_a_block_with_probes(
@@ -65,7 +65,7 @@ def test_an_outage_fails_a_block_with_probes(
     api.app_outage_s = 1.5
     with pytest.raises(pytest.fail.Exception), Chaos(with_policy(""), request).fault("pod-kill", probes=True):
         pass
-    assert "app" in {each["kind"] for each in take_result(request)["targets"] if each["verdict"] == "fail"}
+    assert "app" in {target["kind"] for target in take_result(request)["targets"] if target["verdict"] == "fail"}
 
 
 def test_a_block_with_probes_has_an_outcome_after_its_end(
@@ -84,7 +84,7 @@ def test_a_test_may_allow_more_than_the_policy(
 ) -> None:
     api.app_outage_s = 1.0
     Chaos(with_policy(""), request).assert_survives("pod-kill", max_outage_s=30)
-    assert any(each["failed"] for each in take_result(request)["targets"])
+    assert any(target["failed"] for target in take_result(request)["targets"])
 
 
 def test_an_application_that_got_no_request_is_not_known_to_survive_a_fault_elsewhere(

@@ -86,8 +86,8 @@ def longest_episode_s(failed_at: Sequence[float]) -> float:
 def is_valid(run: Run) -> bool:
     """Return whether all clients ran, and no request to a control failed."""
     clients = [*run.requests.values(), *run.controls.values()]
-    all_ran = all(each.sent >= MIN_REQUESTS_PER_S * run.seconds for each in clients)
-    return all_ran and not any(each.failed_at for each in run.controls.values())
+    all_ran = all(client.sent >= MIN_REQUESTS_PER_S * run.seconds for client in clients)
+    return all_ran and not any(control.failed_at for control in run.controls.values())
 
 
 def compare(stage: Stage) -> list[CellComparison]:

@@ -91,8 +91,8 @@ def _service(rng: Random, name: str) -> Service:
         return rng.choices(list(weights), list(weights.values()))[0]
 
     entry = draw({Entry.HTTP: 4, Entry.GRPC: 2, Entry.INGRESS: 2, Entry.HTTP_ROUTE: 2})
-    policies = [each for each in Policy if each and not (entry.is_routed and each.startswith("eg"))]
-    mistakes = [each for each in Mistake if each and (entry.is_routed or not each.startswith("route"))]
+    policies = [policy for policy in Policy if policy and not (entry.is_routed and policy.startswith("eg"))]
+    mistakes = [mistake for mistake in Mistake if mistake and (entry.is_routed or not mistake.startswith("route"))]
     return Service(
         name=name,
         entry=entry,

@@ -63,8 +63,12 @@ def set_up(lab: Lab) -> None:
     pinned = {"nodeSelector": {HOSTNAME: SAFE_NODE}, "affinity": None, "topologySpreadConstraints": None}
     rest.merge(resource_path(_DEPLOYMENTS, "kube-system", "coredns"), {"spec": {"template": {"spec": pinned}}})
     image_import.load_images(lab.spec, manifests.IMAGES, progress)
-    definitions = [each for each in traefik.SYSTEM.objects() if each["kind"] == "CustomResourceDefinition"]
-    _apply(lab, EDGE, [each for each in definitions if each["spec"]["group"] == "gateway.networking.k8s.io"])
+    definitions = [manifest for manifest in traefik.SYSTEM.objects() if manifest["kind"] == "CustomResourceDefinition"]
+    _apply(
+        lab,
+        EDGE,
+        [definition for definition in definitions if definition["spec"]["group"] == "gateway.networking.k8s.io"],
+    )
     readiness.wait_for("Traefik's objects", partial(_apply, lab, EDGE, manifests.edge()), SETTLE_TIMEOUT_S)
     deploy.add(lab, network_policy.SYSTEM, progress)
     # Otherwise it gets no CPU while pods start, and admits their traffic late.
@@ -102,7 +106,7 @@ class Trial:
         for node, weight in _CPU_WEIGHTS.items():  # a node that boots loses its weight
             cgroups.create(node, weight)
         everything = [*self.services, *CONTROLS]
-        servers = [each for service in everything for each in manifests.server(service, self.namespace)]
+        servers = [manifest for service in everything for manifest in manifests.server(service, self.namespace)]
         for objects in (
             manifests.shared(self.namespace) + servers,
             [manifests.client(service, self.namespace) for service in everything],
@@ -134,7 +138,7 @@ class Trial:
             cluster = self._read_cluster()
             served = [service for service in self.services if not quiet.requests[self._key(service)].failed_at]
             if scenario is Scenario.POD:  # one at a time, as in the cell: other pods' starts would delay kube-proxy
-                runs = [quiet, *(self._run(scenario, [each], partial(self._kill_pod, each)) for each in served)]
+                runs = [quiet, *(self._run(scenario, [victim], partial(self._kill_pod, victim)) for victim in served)]
             elif scenario is Scenario.ROLLOUT:
                 batches = [served[start : start + BATCH_SIZE] for start in range(0, len(served), BATCH_SIZE)]
                 runs = [self._run(scenario, batch, partial(self._roll_out, batch)) for batch in batches]
@@ -157,7 +161,10 @@ class Trial:
         on_node = {workload_name(pod) for pod in pods if pod["spec"].get("nodeName") == node}
 
         def requests(of: Sequence[Service]) -> dict[str, Requests]:
-            return {self._key(each): self._requests(names[manifests.client_name(each.name)], start, end) for each in of}
+            return {
+                self._key(service): self._requests(names[manifests.client_name(service.name)], start, end)
+                for service in of
+            }
 
         run = Run(
             scenario=str(scenario),
@@ -165,9 +172,11 @@ class Trial:
             seconds=round(end - start, 1),
             requests=requests(services),
             controls=requests(CONTROLS),
-            not_evicted=[self._key(each) for each in services if scenario == Scenario.DRAIN and each.name in on_node],
+            not_evicted=[
+                self._key(service) for service in services if scenario == Scenario.DRAIN and service.name in on_node
+            ],
         )
-        failures = sum(len(each.failed_at) for each in run.controls.values())
+        failures = sum(len(control.failed_at) for control in run.controls.values())
         subjects = count(len(services), "service")
         progress(f"{self.namespace}: {scenario}, {subjects}, {run.seconds} s; controls failed {failures}×")
         return run
@@ -260,7 +269,11 @@ def _settle(rest: Rest, namespace: str) -> None:
 
     time.sleep(AFTERMATH_S)  # for the controllers to notice a deleted pod
     for _ in attempts(SETTLE_TIMEOUT_S, 1.0):
-        pending = [each["metadata"]["name"] for each in _list(rest, _DEPLOYMENTS, namespace) if not is_settled(each)]
+        pending = [
+            workload["metadata"]["name"]
+            for workload in _list(rest, _DEPLOYMENTS, namespace)
+            if not is_settled(workload)
+        ]
         if not pending:
             return
     raise ClusterError(f"namespace {namespace}: Deployments {', '.join(pending)} did not settle; look at their pods")

@@ -34,7 +34,7 @@ class Compared:
     @property
     def out_s(self) -> float:
         """The longest time in which no pod served, in any run."""
-        return max(each.out_s for each in self.seen)
+        return max(observation.out_s for observation in self.seen)
 
     @property
     def verdict(self) -> Verdict:
@@ -72,7 +72,7 @@ def describe(compared: Compared) -> str:
     claim = f"{'may be ' * estimate.possible}{'blocked' if estimate.blocked else estimate.effect}"
     duration = f" for {estimate.seconds:.0f} s" if estimate.seconds else ""
     cause = f"{estimate.causes[0].object} {estimate.causes[0].what}" if estimate.causes else estimate.reason
-    outages = " ".join(f"{each.out_s:.1f}" if each.outages else "-" for each in compared.seen)
+    outages = " ".join(f"{observation.out_s:.1f}" if observation.outages else "-" for observation in compared.seen)
     return "\n".join(
         (
             f"{compared.verdict}: {cell.recording} {cell.service}",
@@ -85,26 +85,26 @@ def describe(compared: Compared) -> str:
 def summarize(cells: Sequence[Compared]) -> str:
     """Return a table of the verdicts by what the cells say, and the figures for false `ok` and agreement."""
     groups = {
-        "ok": [each for each in cells if each.estimate.effect is Effect.OK],
-        "certain": [each for each in cells if each.estimate.effect is not Effect.OK and not each.estimate.possible],
-        '"may"': [each for each in cells if each.estimate.possible],
+        "ok": [cell for cell in cells if cell.estimate.effect is Effect.OK],
+        "certain": [cell for cell in cells if cell.estimate.effect is not Effect.OK and not cell.estimate.possible],
+        '"may"': [cell for cell in cells if cell.estimate.possible],
         "all": list(cells),
     }
     lines = [f"{'':10}{'cells':>6}" + "".join(f"{verdict:>{len(verdict) + 3}}" for verdict in Verdict)]
     for label, group in groups.items():
-        counts = Counter(each.verdict for each in group)
+        counts = Counter(cell.verdict for cell in group)
         columns = "".join(f"{counts[verdict]:>{len(verdict) + 3}}" for verdict in Verdict)
         lines.append(f"{label:10}{len(group):>6}{columns}")
-    outages = [each for each in cells if each.estimate.effect is Effect.OUT and each.out_s > NEGLIGIBLE_OUTAGE_S]
-    longer = [each.estimate.seconds is not None and each.out_s > each.estimate.seconds for each in outages]
-    bridged = [any(seen.lost_all_ready_pods for seen in each.seen) for each in groups["ok"]]
+    outages = [cell for cell in cells if cell.estimate.effect is Effect.OUT and cell.out_s > NEGLIGIBLE_OUTAGE_S]
+    longer = [cell.estimate.seconds is not None and cell.out_s > cell.estimate.seconds for cell in outages]
+    bridged = [any(seen.lost_all_ready_pods for seen in cell.seen) for cell in groups["ok"]]
     return "\n".join(
         (
             *lines,
-            f"False ok: {_share([each.verdict is Verdict.FALSE_OK for each in groups['ok']])} that say ok.",
+            f"False ok: {_share([cell.verdict is Verdict.FALSE_OK for cell in groups['ok']])} that say ok.",
             f"Without a Ready pod, whether or not a terminating one served: {_share(bridged)} that say ok.",
-            f"Agreement: {_share([each.verdict is Verdict.AGREE for each in cells])}.",
-            f"With the first run alone: {_share([each.first_run_agrees for each in cells])}.",
+            f"Agreement: {_share([cell.verdict is Verdict.AGREE for cell in cells])}.",
+            f"With the first run alone: {_share([cell.first_run_agrees for cell in cells])}.",
             f"Longer than estimated in some run: {_share(longer)} with an outage.",
         )
     )

@@ -54,7 +54,7 @@ class Pool:
     @property
     def consolidates_several(self) -> bool:
         """Whether a consolidation may remove several of its nodes at once."""
-        limits = (each["nodes"] for each in self.budgets if each.get("reasons") != ["Drifted"])
+        limits = (budget["nodes"] for budget in self.budgets if budget.get("reasons") != ["Drifted"])
         return self.consolidates and {"1", "10%"}.isdisjoint(limits)
 
     def manifest(self) -> Manifest:

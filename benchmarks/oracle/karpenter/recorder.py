@@ -60,7 +60,7 @@ class Follower:
         elif serving.pop(uid, None) and not serving:
             observation.outages += 1
             self._out_since[service] = now
-        observation.lost_all_ready_pods |= not any(each.ready for each in serving.values())
+        observation.lost_all_ready_pods |= not any(backend.ready for backend in serving.values())
 
     def finish(self, now: float) -> set[str]:
         """Count the outages that have not ended until `now`, and return their services."""
@@ -152,7 +152,7 @@ def _rotate(plane: ControlPlane, cluster: Cluster, trial: Trial) -> tuple[Rotati
 
 def _begin(plane: ControlPlane, cluster: Cluster, trial: Trial) -> None:
     if trial.is_partial:
-        for node in (each for each in plane.state.list(Node) if each.name not in trial.order):
+        for node in (candidate for candidate in plane.state.list(Node) if candidate.name not in trial.order):
             plane.api.patch(node, {"metadata": {"annotations": {DO_NOT_DISRUPT: "true"}}})
     karpenter.start(plane, trial.node_start_s, settings=trial.settings)
     if trial.trigger is Trigger.DRIFT:
@@ -212,8 +212,8 @@ def _karpenter_objects(plane: ControlPlane, cluster: Cluster) -> list[Manifest]:
     pools, claims = plane.api.list_manifests("NodePool"), karpenter.node_claims(plane)
     for pool in pools:
         pool["spec"]["disruption"]["budgets"] = budgets[pool["metadata"]["name"]]
-    for each in (*pools, *claims):
-        each["metadata"].pop("managedFields", None)
+    for manifest in (*pools, *claims):
+        manifest["metadata"].pop("managedFields", None)
     return [*pools, *claims]
 
 

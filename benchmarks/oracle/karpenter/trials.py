@@ -80,10 +80,10 @@ def _search(
     consolidations = [orders(pool.name) for pool in cluster.pools if pool.consolidates_several]
     node_start_s = min(NODE_START_S)
     for settings in cycle((HASTY, HASTY, {})):
-        if not (order := [node for each in drifts for node in next(each, ())]):
+        if not (order := [node for pool_orders in drifts for node in next(pool_orders, ())]):
             return
         yield Trial(Trigger.DRIFT, node_start_s, order, settings, is_partial=True)
-        if not settings and (order := [node for each in consolidations for node in next(each, ())]):
+        if not settings and (order := [node for pool_orders in consolidations for node in next(pool_orders, ())]):
             yield Trial(Trigger.CONSOLIDATION, node_start_s, order, HASTY, is_partial=True, limit_s=ONE_STEP_S)
 
 
@@ -101,7 +101,7 @@ def _orders(pool: Nodes, suspects: Mapping[str, Nodes], seen: Rotations, rng: Ra
     """
     tries: Counter[Nodes] = Counter()
     while spared := [nodes for name, nodes in suspects.items() if nodes <= pool and not _was_out(name, seen)]:
-        group = min(spared, key=lambda each: (tries[each], -sum(other <= each for other in spared)))
+        group = min(spared, key=lambda candidate: (tries[candidate], -sum(other <= candidate for other in spared)))
         others = rng.sample(sorted(pool - group), min(len(pool - group), tries[group] // 2))
         orders = list(permutations(sorted(group)))  # the first by name goes first, since Karpenter would spare it
         yield [*others, *orders[tries[group] % len(orders)]]

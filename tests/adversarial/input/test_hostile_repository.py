@@ -209,7 +209,7 @@ def test_internal_labels_and_annotations_are_dropped_from_the_input(api_version:
     deployment["metadata"] |= {"labels": forged, "annotations": forged | {"evenkeel.dev/runs-pods": "false"}}
     reader = manifests.Reader()
     reader.add_document(deployment, "web.yaml", 1)
-    (obj,) = [*reader.other_objects, *(each for objects in reader.objects.values() for each in objects)]
+    (obj,) = [*reader.other_objects, *(parsed for objects in reader.objects.values() for parsed in objects)]
     assert (obj.labels, set(obj.annotations)) == ({"own": "kept"}, {"own", "evenkeel.dev/runs-pods"})
 
 

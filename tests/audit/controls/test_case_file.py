@@ -48,13 +48,13 @@ def all_objects(file: Path) -> list[Any]:
 def objects_after(folder: Path, change: str) -> dict[str, Any]:
     """The objects of a case with one change, by kind."""
     file = write_case_file(folder, FILE.replace("Deployment shop/web spec.replicas: 1", change))
-    return {each["kind"]: each for each in case_file.read(file)[1].objects()}
+    return {manifest["kind"]: manifest for manifest in case_file.read(file)[1].objects()}
 
 
 def test_empty_case_has_the_common_objects(tmp_path: Path) -> None:
     case = case_file.read(write_case_file(tmp_path, FILE))[0]
     assert (str(case), case.verdict, case.line) == ("APP-01/passes-two", "pass", 12)
-    assert [each["kind"] for each in case.objects()] == ["Deployment", "Node"]
+    assert [manifest["kind"] for manifest in case.objects()] == ["Deployment", "Node"]
 
 
 @pytest.mark.parametrize(

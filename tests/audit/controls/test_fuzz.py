@@ -28,8 +28,8 @@ GARBAGE = [None, "", "x", "1%", "-1%", "9" * 30, -1, 0, 1, 2**40, 1.5, True, [],
 @cache
 def corpus() -> list[Any]:
     """Every object of every control's cases: together they have every field that some control reads."""
-    objects = [each for case in case_file.read_all() for each in case.objects()]
-    return [each for each in objects if each.get("kind", "Evidence") != "Evidence"]
+    objects = [manifest for case in case_file.read_all() for manifest in case.objects()]
+    return [manifest for manifest in objects if manifest.get("kind", "Evidence") != "Evidence"]
 
 
 def field_paths(value: Any, path: tuple[Any, ...] = ()) -> list[tuple[Any, ...]]:

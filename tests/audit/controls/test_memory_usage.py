@@ -21,4 +21,4 @@ def test_memory_usage_near_the_limit_is_advice(kind: str, used: str, count: int)
         metric = {"type": "Resource", "resource": {"name": "memory", "current": {"averageValue": used}}}
         source = shop_object(kind, "web", "autoscaling/v2", spec=spec, status={"currentMetrics": [metric]})
     found = findings("APP-22", *nodes("a1 b1"), *app("web", "a1 b1", {"containers": [main]}), source, live=True)
-    assert [(each.minor, "95%" in each.message) for each in found] == [(True, True)] * count
+    assert [(finding.minor, "95%" in finding.message) for finding in found] == [(True, True)] * count

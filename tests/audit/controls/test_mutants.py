@@ -34,11 +34,11 @@ def case_snapshot(case: Case, control: Control) -> Snapshot:
     if case.spec.text:
         reader.add_text(case.spec.text, str(case.file), case.line)
     evidence_data = {}
-    for each in case.objects():
-        if each.get("kind") == "Evidence":
-            evidence_data[each["metadata"]["name"]] = each["data"]
+    for manifest in case.objects():
+        if manifest.get("kind") == "Evidence":
+            evidence_data[manifest["metadata"]["name"]] = manifest["data"]
         else:
-            reader.add_document(each, str(case.file), case.line)
+            reader.add_document(manifest, str(case.file), case.line)
     read = manifests.snapshot(reader)
     if not control.live and case.spec.taken is None:
         return read

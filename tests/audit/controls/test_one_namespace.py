@@ -16,7 +16,7 @@ def test_reading_one_namespace_neither_hides_nor_invents_a_finding(control_id: s
     control = catalogue.all_controls()[control_id]
     for case in (case for case in CASES if case.control == control_id):
         whole = Snapshot(case_snapshot(case, control).objects, source="saved", taken=case.spec.taken or NOON)
-        for namespace in {each.namespace for objects in whole.objects.values() for each in objects} - {""}:
+        for namespace in {obj.namespace for objects in whole.objects.values() for obj in objects} - {""}:
             profile = _profile(case.spec.profile, msgspec.json.encode(case.spec.settings)).for_namespace(namespace)
             confined = evaluate_alone(control, whole.restrict_to_namespace(namespace), profile)
             if confined.verdict == "unknown":

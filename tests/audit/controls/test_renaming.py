@@ -61,7 +61,11 @@ def literals() -> frozenset[str]:
     ]
     nodes = (node for file in files for node in ast.walk(ast.parse(file.read_text(encoding="utf-8"))))
     operands = (operand for node in nodes if may_test_a_name(node) for operand in ast.iter_child_nodes(node))
-    texts = (each.value for each in operands if isinstance(each, ast.Constant) and isinstance(each.value, str))
+    texts = (
+        constant.value
+        for constant in operands
+        if isinstance(constant, ast.Constant) and isinstance(constant.value, str)
+    )
     return frozenset(text for text in texts if " " not in text)
 
 
@@ -153,7 +157,7 @@ class Shape:
         pod |= {"containers": [self.container(pod["containers"][0])], **self.pod}
         by_kind["Service"]["spec"] |= self.service
         by_kind["PodDisruptionBudget"]["spec"] |= self.budget
-        return [each for kind, each in by_kind.items() if kind not in self.without]
+        return [manifest for kind, manifest in by_kind.items() if kind not in self.without]
 
 
 def dropping(key: str) -> Callable[[Manifest], Manifest]:
@@ -182,7 +186,9 @@ SHAPES = {
     "no readiness probe": Shape("APP-04", container=dropping("readinessProbe"), without=INTERNAL),
     "no preStop hook": Shape("APP-20", container=dropping("lifecycle")),
     "no requests": Shape("APP-22", container=dropping("resources")),
-    "a moving tag": Shape("APP-28", container=lambda each: each | {"image": each["image"].replace("1.0", "latest")}),
+    "a moving tag": Shape(
+        "APP-28", container=lambda container: container | {"image": container["image"].replace("1.0", "latest")}
+    ),
     "a Service that selects nothing": Shape("ACC-01", service={"selector": {"id": "nothing"}}),
 }
 TRIED_WITH_EVERY_WORD = [
@@ -209,7 +215,7 @@ def renamings(word: str) -> Iterator[Names]:
 
 def original() -> list[Manifest]:
     """It has no Ingress, through which it would share the outage of a service that is named like a controller."""
-    return [each for kind, each in well_built(ORIGINAL).items() if kind != "Ingress"]
+    return [manifest for kind, manifest in well_built(ORIGINAL).items() if kind != "Ingress"]
 
 
 def over_limit(rows: Sequence[Row]) -> set[str]:
@@ -219,7 +225,9 @@ def over_limit(rows: Sequence[Row]) -> set[str]:
 def excused(shape: Shape, words: Sequence[str]) -> list[Names]:
     """Return the renamings with which the broken service does not fail. They are audited together, to save time."""
     all_names = [names for word in words for names in renamings(word)]
-    manifests = snapshot(*original(), *(each for names in all_names for each in shape.objects(names)), live=False)
+    manifests = snapshot(
+        *original(), *(manifest for names in all_names for manifest in shape.objects(names)), live=False
+    )
     policy = profile.load("kubeadm").for_manifests()
     if isinstance(shape.fails, Scenario):  # one scenario is enough for most names, and several times faster
         with mock.patch.object(columns, "SCENARIOS", {shape.fails: columns.SCENARIOS[shape.fails]}):
@@ -231,7 +239,9 @@ def excused(shape: Shape, words: Sequence[str]) -> list[Names]:
         control = catalogue.all_controls()[shape.fails]
         classifier = FindingClassifier(Matrix(rows=[Row(name=ORIGINAL.key)]))  # no outage makes a finding count
         findings = evaluate_alone(control, manifests, policy).findings
-        failing = {each.object.partition(" ")[2] for each in findings if classifier.severity(control, each) != ADVICE}
+        failing = {
+            finding.object.partition(" ")[2] for finding in findings if classifier.severity(control, finding) != ADVICE
+        }
     assert ORIGINAL.key not in failing, "the services disturb each other, so their failures prove nothing"
     return [names for names in all_names if names.key not in failing]
 
@@ -290,7 +300,7 @@ def test_no_name_of_a_directory_hides_a_workload(tmp_path: Path) -> None:
     for name, directory in expected.items():
         write(tmp_path / directory / f"{name}.yaml", SHAPES["one pod without a Service"].objects(Names(name))[:1])
     environments = read_environments([tmp_path], RenderOptions())
-    found = {workload.name for each in environments for workload in all_workloads(each.snapshot)}
+    found = {workload.name for environment in environments for workload in all_workloads(environment.snapshot)}
     assert [directory for name, directory in expected.items() if name not in found] == []
 
 

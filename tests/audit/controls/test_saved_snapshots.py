@@ -31,10 +31,10 @@ def verdict_and_objects(case: Case, snapshot: Snapshot) -> tuple[str, list[str]]
 @pytest.mark.parametrize("control", sorted({case.control for case in CASES}))
 def test_a_saved_snapshot_gets_the_verdict_of_its_cluster(control: str, tmp_path: Path) -> None:
     """If this fails: any word that a control searches for in free text must be a string literal in its code."""
-    for case in (each for each in CASES if each.control == control):
+    for case in (candidate for candidate in CASES if candidate.control == control):
         read = case_snapshot(case, catalogue.all_controls()[control])
-        for each in chain.from_iterable(read.objects.values()):
-            each.unplaced = False  # a cluster knows the namespace of everything
+        for obj in chain.from_iterable(read.objects.values()):
+            obj.unplaced = False  # a cluster knows the namespace of everything
         cluster = Snapshot(
             read.objects,
             source="saved",  # as it was read: nothing has been written yet

@@ -84,8 +84,8 @@ def test_finding_is_unknown_if_a_kind_was_unreadable() -> None:
 
 def test_undecodable_object_makes_only_controls_that_read_its_kind_unknown() -> None:
     def reader(snapshot: Snapshot, expect: Expect) -> None:
-        for each in snapshot.list_objects(Deployment):
-            expect(each, True)
+        for deployment in snapshot.list_objects(Deployment):
+            expect(deployment, True)
 
     def non_reader(expect: Expect) -> None:
         expect("cluster", True)

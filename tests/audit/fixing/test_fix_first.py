@@ -21,7 +21,7 @@ from tests.sources.files import write
 
 TUTORIAL = (Path(__file__).parents[3] / "examples/tutorial/web.yaml").read_text()
 DATABASE = application("db", image="postgres:17")
-WORKER = next(each for each in application("worker").split("---\n") if "kind: Deployment" in each)
+WORKER = next(document for document in application("worker").split("---\n") if "kind: Deployment" in document)
 BUDGET = """\
 ---
 apiVersion: policy/v1

@@ -206,7 +206,7 @@ def test_a_value_leaves_out_the_keys_that_the_chart_adds(tmp_path: Path) -> None
     fix(tmp_path)
     constraints = yaml.safe_load((tmp_path / "chart/values.yaml").read_text())["topologySpreadConstraints"]
     assert constraints
-    assert all({"labelSelector", "matchLabelKeys"}.isdisjoint(each) for each in constraints)
+    assert all({"labelSelector", "matchLabelKeys"}.isdisjoint(constraint) for constraint in constraints)
 
 
 def test_no_value_is_set_if_the_chart_adds_another_selector(tmp_path: Path) -> None:

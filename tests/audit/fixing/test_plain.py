@@ -76,8 +76,8 @@ def test_a_removed_api_in_any_environment_limits_the_fixes_to_a_version_that_ser
     write(tmp_path, {"prod/web.yaml": SHELL_APPLICATION, "staging/web.yaml": SHELL_APPLICATION, file: old})
     proposal = fix(tmp_path)
     written = (tmp_path / "prod/web.yaml").read_text()
-    assert all(each in written for each in ("sleep 5", "topologySpreadConstraints", "PodDisruptionBudget"))
-    assert not any(each in written for each in ("sleep:", "matchLabelKeys", "unhealthyPodEvictionPolicy"))
+    assert all(fragment in written for fragment in ("sleep 5", "topologySpreadConstraints", "PodDisruptionBudget"))
+    assert not any(fragment in written for fragment in ("sleep:", "matchLabelKeys", "unhealthyPodEvictionPolicy"))
     assert "for Kubernetes 1.24, the last version that serves the policy/v1beta1" in explain(proposal, written=True)
     assert "They need at least 1.21" in explain(proposal, written=True)
 
@@ -85,7 +85,7 @@ def test_a_removed_api_in_any_environment_limits_the_fixes_to_a_version_that_ser
 def test_a_budget_is_held_back_for_a_cluster_that_lacks_its_api(tmp_path: Path) -> None:
     write(tmp_path, {"web.yaml": SHELL_APPLICATION})
     proposal = propose([tmp_path], RenderOptions(root=tmp_path), simulate, kubernetes_version="1.17")
-    assert not any(word in each.new for each in proposal.changes for word in (b"policy/v1", b"topologySpread"))
+    assert not any(word in change.new for change in proposal.changes for word in (b"policy/v1", b"topologySpread"))
     assert "(its patch needs Kubernetes 1.21)" in explain(proposal, written=False)
 
 
@@ -100,7 +100,9 @@ def test_recreate_is_not_its_own_reason_to_be_kept(tmp_path: Path, image: str, a
     manifest = application(image=image).replace("  replicas: 1\n", "  replicas: 1\n  strategy: {type: Recreate}\n")
     write(tmp_path, {"web.yaml": manifest})
     proposal = fix(tmp_path)
-    [rollout] = [cell for each in proposal.before.values() for cell in each.rows[0].cells if cell.scenario == "rollout"]
+    [rollout] = [
+        cell for matrix in proposal.before.values() for cell in matrix.rows[0].cells if cell.scenario == "rollout"
+    ]
     assert advice in rollout.causes[0].remedy
     assert not proposal.changes
 
@@ -114,7 +116,9 @@ def test_spreading_never_leaves_a_pod_pending(tmp_path: Path) -> None:
 def test_a_possible_failure_within_its_limit_gets_a_sleep(tmp_path: Path) -> None:
     write(tmp_path, {"web.yaml": application(replicas=2)})
     proposal = fix(tmp_path)
-    [rollout] = [cell for each in proposal.before.values() for cell in each.rows[0].cells if cell.scenario == "rollout"]
+    [rollout] = [
+        cell for matrix in proposal.before.values() for cell in matrix.rows[0].cells if cell.scenario == "rollout"
+    ]
     assert rollout.possible
     assert not rollout.fails
     assert "preStop" in (tmp_path / "web.yaml").read_text()
@@ -284,9 +288,11 @@ def test_a_search_that_runs_out_of_time_keeps_the_fixes_that_were_not_objected_t
     def slow_audit(environment: Environment) -> Run:
         """Object to each change of `api`."""
         audits.append(environment)
-        api = next(each for each in environment.snapshot.list_objects(Deployment) if each.name == "api")
+        api = next(
+            deployment for deployment in environment.snapshot.list_objects(Deployment) if deployment.name == "api"
+        )
         spec = api.spec.template.spec
-        is_changed = spec.topology_spread_constraints or any(each.lifecycle for each in spec.containers or ())
+        is_changed = spec.topology_spread_constraints or any(container.lifecycle for container in spec.containers or ())
         findings = [Finding(object=api.reference, message="no")] if is_changed else []
         control = Control(id="X-01", title="", verdict=Verdict.FAIL, findings=findings)
         return replace(simulate(environment), controls=[control])
@@ -321,4 +327,4 @@ def test_an_openshift_template_gets_yaml_to_paste_that_keeps_its_parameters(
     assert not proposal.changes
     assert "web.yaml is an OpenShift Template" in explain(proposal, written=False)
     snippets = list(yaml.safe_load_all(yaml_to_paste(proposal).partition("\n")[2]))
-    assert [each for each in snippets if "replicas" in str(each).lower()] == [snippet]
+    assert [pasted for pasted in snippets if "replicas" in str(pasted).lower()] == [snippet]

@@ -92,5 +92,5 @@ def test_the_printed_command_applies_what_was_held_back(tmp_path: Path) -> None:
     assert "No file changes until you answer" in first.stderr
     assert CliRunner().invoke(command.app, shlex.split(first.stderr.splitlines()[-1])[2:]).exit_code == 0
     written = (tmp_path / "my app/web.yaml").read_text()
-    assert all(each in written for each in ("replicas: 2", "topologySpreadConstraints", "PodDisruptionBudget"))
+    assert all(fragment in written for fragment in ("replicas: 2", "topologySpreadConstraints", "PodDisruptionBudget"))
     assert "preStop" not in written

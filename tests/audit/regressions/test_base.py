@@ -99,7 +99,11 @@ def differences(result: BaseComparison) -> list[Difference]:
 
 
 def failures(result: BaseComparison) -> set[str]:
-    return {f"{each.source.file}:{each.source.line}" for each in differences(result) if each.fails and each.source}
+    return {
+        f"{difference.source.file}:{difference.source.line}"
+        for difference in differences(result)
+        if difference.fails and difference.source
+    }
 
 
 def test_only_the_new_failure_is_reported_at_the_line_that_causes_it() -> None:
@@ -124,14 +128,14 @@ def test_a_change_to_any_environment_fails_by_default() -> None:
 def test_a_change_to_a_report_only_environment_is_reported_but_does_not_fail() -> None:
     options = policy(Path(), DEV_IS_REPORTED)
     result = change(STAGES, {"dev/app.yaml": application(replicas=1)}, ".", *options)
-    assert {each.direction for each in differences(result)} == {Direction.WORSE}
+    assert {difference.direction for difference in differences(result)} == {Direction.WORSE}
     assert base_text.headline(result) == "PASS: this change adds no failure where it counts, but see dev."
 
 
 def test_a_finding_that_needs_several_pods_is_not_fixed_by_running_one() -> None:
     unspread = application().replace("topologySpreadConstraints", "unused")
     result = change({"app.yaml": unspread}, {"app.yaml": unspread.replace("replicas: 3", "replicas: 1")})
-    assert {each.direction for each in differences(result)} == {Direction.WORSE}
+    assert {difference.direction for difference in differences(result)} == {Direction.WORSE}
 
 
 def test_a_second_replica_passes_although_it_is_not_spread_yet() -> None:
@@ -139,7 +143,9 @@ def test_a_second_replica_passes_although_it_is_not_spread_yet() -> None:
     del deployment["spec"]["template"]["spec"]["topologySpreadConstraints"]
     single = yaml.safe_dump_all([deployment, service])
     result = change({"app.yaml": single}, {"app.yaml": single.replace("replicas: 1", "replicas: 2")})
-    assert [each.direction for each in differences(result) if each.kind == "service"] == [Direction.BETTER]
+    assert [difference.direction for difference in differences(result) if difference.kind == "service"] == [
+        Direction.BETTER
+    ]
     assert not failures(result)
 
 
@@ -147,7 +153,7 @@ def test_an_improvement_passes_beside_old_failures() -> None:
     before = {"a.yaml": application("legacy", 1), "b.yaml": application(replicas=1)}
     result = change(before, {"b.yaml": application(), "budget.yaml": BUDGET})
     assert result.verdict is Verdict.PASS
-    assert {each.direction for each in differences(result)} == {Direction.BETTER}
+    assert {difference.direction for difference in differences(result)} == {Direction.BETTER}
     assert result.environments[0].known_failures
 
 
@@ -167,7 +173,7 @@ def test_an_overlay_is_blamed_for_its_own_environment_even_if_it_is_renamed() ->
     after = {"overlays/dev/kustomization.yaml": None, "overlays/test/kustomization.yaml": overlay(1)}
     result = change(before, after | {"overlays/prod/kustomization.yaml": overlay(1)})
     assert failures(result) == {"overlays/prod/kustomization.yaml:4"}
-    renamed = next(each for each in result.environments if each.name != each.base_name)
+    renamed = next(environment for environment in result.environments if environment.name != environment.base_name)
     assert not renamed.differences
 
 
@@ -177,7 +183,11 @@ def test_the_value_of_the_affected_component_is_blamed() -> None:
     values = "cart:\n  replicaCount: {0}\npay:\n  replicaCount: {0}\n"
     before = templates | {"Chart.yaml": CHART, "values.yaml": values.format(3)}
     result = change(before, {"values.yaml": values.format(1)})
-    lines = {each.subject: each.source.line for each in differences(result) if each.source and each.kind == "service"}
+    lines = {
+        difference.subject: difference.source.line
+        for difference in differences(result)
+        if difference.source and difference.kind == "service"
+    }
     assert lines == {"shop/cart": 2, "shop/pay": 4}
 
 
@@ -197,14 +207,14 @@ def test_the_parameter_of_an_argo_cd_application_is_blamed() -> None:
 def test_breaking_a_fragile_chart_is_no_improvement() -> None:
     before = {"Chart.yaml": CHART, "templates/app.yaml": application(replicas=1)}
     result = change(before, {"templates/app.yaml": application(replicas="{{ broken }}")})
-    assert [each.kind for each in differences(result)] == ["gap"]
+    assert [difference.kind for difference in differences(result)] == ["gap"]
     assert failures(result) == {"templates/app.yaml:6"}
 
 
 def test_breaking_a_fragile_manifest_is_no_improvement() -> None:
     result = change({"a.yaml": application(replicas=1)}, {"a.yaml": application(replicas="[")})
     assert result.verdict is Verdict.FAIL
-    assert {each.direction for each in differences(result)} == {Direction.UNKNOWN}
+    assert {difference.direction for difference in differences(result)} == {Direction.UNKNOWN}
 
 
 def test_a_change_to_an_old_gap_neither_fails_nor_passes() -> None:
@@ -308,7 +318,7 @@ def test_scaling_to_zero_behind_a_service_fails() -> None:
 def test_a_service_that_loses_its_pods_is_not_better() -> None:
     mistyped = application().replace("selector: {app: checkout}", "selector: {app: typo}")
     result = change({"checkout.yaml": application()}, {"checkout.yaml": mistyped})
-    assert Direction.BETTER not in {each.direction for each in differences(result)}
+    assert Direction.BETTER not in {difference.direction for difference in differences(result)}
 
 
 MEASURED = """\
@@ -327,22 +337,29 @@ def test_a_change_cannot_excuse_a_caller_by_editing_the_measured_dependencies(
     file = f"{directory}/evenkeel-dependencies.yaml"
     manifests = {"deploy/checkout.yaml": application(), "deploy/tax.yaml": application("tax")}
     result = change({**manifests, file: MEASURED}, {file: edited, "deploy/tax.yaml": application("tax", 1)}, "deploy")
-    assert "shop/checkout" in {each.subject for each in differences(result) if each.fails}
-    assert [each.subject for each in differences(result) if each.kind == "setting"] == [str(Path(file))]
+    assert "shop/checkout" in {difference.subject for difference in differences(result) if difference.fails}
+    assert [difference.subject for difference in differences(result) if difference.kind == "setting"] == [
+        str(Path(file))
+    ]
 
 
 def test_measured_dependencies_in_the_audited_directory_pass_an_outage_on_to_the_caller() -> None:
     files = {"deploy/checkout.yaml": application(), "deploy/tax.yaml": application("tax")}
     after: dict[str, str | None] = {"deploy/tax.yaml": application("tax", replicas=1)}
     result = change({**files, "deploy/evenkeel-dependencies.yaml": MEASURED}, after, "deploy")
-    assert {each.subject for each in differences(result) if each.kind == "service"} == {"shop/checkout", "shop/tax"}
+    assert {difference.subject for difference in differences(result) if difference.kind == "service"} == {
+        "shop/checkout",
+        "shop/tax",
+    }
 
 
 def test_parts_with_one_reason_share_a_paragraph_and_each_has_its_own_line() -> None:
     releases = [RELEASE.replace("cache", f"cache-{number}") for number in range(4)]
     edited = [*(release.replace("replicas: 3", "replicas: 1") for release in releases[:3]), releases[3]]
     result = change({"all.yaml": "---\n".join(releases)}, {"all.yaml": "---\n".join(edited)})
-    assert [(each.subject[-7:], each.source and each.source.line) for each in differences(result)] == [
+    assert [
+        (difference.subject[-7:], difference.source and difference.source.line) for difference in differences(result)
+    ] == [
         ("cache-0", 4),
         ("cache-1", 9),
         ("cache-2", 14),

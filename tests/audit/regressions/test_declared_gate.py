@@ -113,9 +113,9 @@ def test_a_new_source_is_shown_first() -> None:
 def test_the_note_on_a_moved_source_names_the_values_that_the_declaration_adds() -> None:
     policy = "environments: {prod: {files: k8s, substitute: {TAG: hunter2}}}"
     [note] = [
-        each
-        for each in differences(change(PROD, {WEB: None, "k8s/a.yaml": application(), POLICY: policy}))
-        if each.kind == "source"
+        difference
+        for difference in differences(change(PROD, {WEB: None, "k8s/a.yaml": application(), POLICY: policy}))
+        if difference.kind == "source"
     ]
     assert ("TAG" in note.message, "hunter2" in note.message) == (True, False)
 
@@ -143,7 +143,10 @@ def test_init_declares_each_alternative_with_only_its_own_file_and_records_the_d
 
 def test_a_new_workload_outside_the_environments_is_pointed_out() -> None:
     result = change(PROD, {"pay/all.yaml": application("pay", 1)})
-    assert (result.verdict, [each.subject for each in differences(result)]) == (Verdict.PASS, ["pay/all.yaml"])
+    assert (result.verdict, [difference.subject for difference in differences(result)]) == (
+        Verdict.PASS,
+        ["pay/all.yaml"],
+    )
 
 
 @pytest.mark.parametrize(
@@ -152,7 +155,10 @@ def test_a_new_workload_outside_the_environments_is_pointed_out() -> None:
 )
 def test_only_what_reads_a_changed_file_is_rendered(edit: Files, touched: list[str]) -> None:
     result = change(REGIONS, edit)
-    assert (result.verdict, [each.name for each in result.environments if each.touched]) == (Verdict.PASS, touched)
+    assert (result.verdict, [environment.name for environment in result.environments if environment.touched]) == (
+        Verdict.PASS,
+        touched,
+    )
 
 
 def test_a_file_behind_a_link_touches_its_environment() -> None:
@@ -201,7 +207,7 @@ def test_names_are_neither_commands_nor_markup() -> None:
 def test_a_long_file_with_many_equal_lines_is_compared_exactly() -> None:
     old = [line for number in range(20_000) for line in (f"field{number}:", "  type: string")]
     new = [*old[:101], "  type: int", *old[102:30_000], *old[30_002:]]
-    assert [each for each in _hunks(old, new) if any(each)] == [
+    assert [hunk for hunk in _hunks(old, new) if any(hunk)] == [
         (range(101, 102),) * 2,
         (range(30_000, 30_002), range(0)),
     ]
@@ -248,7 +254,11 @@ def lay_out(directory: str, layout: Layout, replicas: tuple[int, int], *, has_ga
 
 def verdicts() -> tuple[object, ...]:
     run = json.loads(CliRunner().invoke(audit.app, [".", "--output=json"]).stdout)
-    return compare().verdict, run["summary"]["exit_code"], {each["id"]: each["verdict"] for each in run["controls"]}
+    return (
+        compare().verdict,
+        run["summary"]["exit_code"],
+        {control["id"]: control["verdict"] for control in run["controls"]},
+    )
 
 
 REPLICAS = st.tuples(st.sampled_from([1, 3]), st.sampled_from([1, 3]))
@@ -308,7 +318,7 @@ def test_a_misspelled_selector_is_one_problem() -> None:
     before = FRAGILE.replace("Service, metadata: {name: checkout", "Service, metadata: {name: checkout-svc")
     after = before.replace("{selector: {app: checkout}", "{selector: {app: chekout}")
     result = change(PROD | {WEB: before}, {WEB: after}, ".", CONTROLS + ",ACC-01")
-    assert [each.control for each in differences(result) if each.fails] == ["ACC-01"]
+    assert [difference.control for difference in differences(result) if difference.fails] == ["ACC-01"]
 
 
 def test_files_can_become_a_kustomization_with_patches_in_place() -> None:
@@ -342,7 +352,7 @@ def test_an_autoscaler_can_move_between_declared_sources() -> None:
 
 def test_a_service_that_is_renamed_without_its_pods_is_pointed_out() -> None:
     renamed = application().replace("Service, metadata: {name: checkout", "Service, metadata: {name: pay")
-    assert [each.subject for each in differences(change(PROD, {WEB: renamed}))] == ["shop/checkout"]
+    assert [difference.subject for difference in differences(change(PROD, {WEB: renamed}))] == ["shop/checkout"]
 
 
 @pytest.mark.parametrize(("policy", "fails"), [("", True), ("dependencies: {shop/api: {shop/checkout: soft}}", False)])
@@ -362,7 +372,10 @@ def test_an_old_branch_is_judged_by_a_rendered_file_that_was_declared_since() ->
 def test_another_order_of_sources_is_a_change() -> None:
     policy = "environments: {prod: {files: [%s]}}"
     result = change(PROD | {"b/web.yaml": FRAGILE, POLICY: policy % "deploy, b"}, {POLICY: policy % "b, deploy"})
-    assert (result.verdict, "source" in {each.kind for each in differences(result)}) == (Verdict.UNKNOWN, True)
+    assert (result.verdict, "source" in {difference.kind for difference in differences(result)}) == (
+        Verdict.UNKNOWN,
+        True,
+    )
 
 
 def test_an_untouched_environment_that_cannot_be_evaluated_does_not_pass() -> None:

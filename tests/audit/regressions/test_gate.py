@@ -405,7 +405,7 @@ def test_the_gate_passes(name: str) -> None:
 def test_a_change_to_what_an_unrendered_helmfile_uses_is_named(file: str, options: list[str]) -> None:
     result = change(WITH_HELMFILE | {HELMFILE: OWN_RELEASE}, {file: "replicas: 1"}, "deploy", *options)
     assert result.verdict is (Verdict.FAIL if options else Verdict.UNKNOWN)
-    assert {each.subject for each in differences(result)} == {file}
+    assert {difference.subject for difference in differences(result)} == {file}
 
 
 @pytest.mark.parametrize("base_has_variables", [False, True])
@@ -479,7 +479,7 @@ def test_a_change_cannot_rename_a_service_out_of_its_tier() -> None:
     commit(before)
     Path(WEB).write_text(application("site"))
     result = base_audit.compare([Path()], "main", EnvironmentReader(), ["--manifests=."])
-    assert [each.control for each in differences(result) if each.fails] == ["LCM-25"]
+    assert [difference.control for difference in differences(result) if difference.fails] == ["LCM-25"]
 
 
 def test_a_waiver_that_the_base_has_since_removed_does_not_apply_to_an_old_branch() -> None:
@@ -496,7 +496,7 @@ def test_a_waiver_in_an_annotation_takes_effect_once_it_is_merged() -> None:
     after: Files = {WEB: with_metadata(FRAGILE, annotation)}
     result = change(before, after, "deploy", "--policy=profile.yaml")
     assert result.verdict is Verdict.FAIL
-    assert "setting" in {each.kind for each in differences(result)}
+    assert "setting" in {difference.kind for difference in differences(result)}
     merged = {WEB: with_metadata(application(), annotation)}
     assert change(merged, after, "deploy", "--policy=profile.yaml").verdict is Verdict.PASS
 
@@ -527,14 +527,16 @@ def test_a_file_that_a_generator_cannot_read_is_changed_only_if_it_is_edited(is_
     fields = "resources: [web.yaml]\nsecretGenerator: [{name: a, envs: [.env, b.env]}]"
     before = {WEB: application(), "deploy/web/kustomization.yaml": fields, "deploy/web/b.env": "\0GITCRYPT\0a"}
     after: Files = {WEB: application().replace("web:1", "web:2"), "deploy/web/b.env": "\0GITCRYPT\0" + "ab"[is_edited]}
-    warned = [each.subject for each in differences(change(before, after, "deploy")) if each.kind == "gap"]
+    warned = [
+        difference.subject for difference in differences(change(before, after, "deploy")) if difference.kind == "gap"
+    ]
     assert warned == ["deploy/web/b.env"] * is_edited
 
 
 def test_a_route_that_loses_its_backend_fails_although_unread_input_could_hold_the_new_one() -> None:
     before = PLAIN | {HELMFILE: RELEASES, "deploy/route.yaml": ROUTE}
     result = change(before, {"deploy/route.yaml": ROUTE.replace("checkout", "db")}, "deploy", "--controls=ACC-06")
-    assert [each.subject for each in differences(result) if each.fails] == ["Ingress shop/site"]
+    assert [difference.subject for difference in differences(result) if difference.fails] == ["Ingress shop/site"]
 
 
 def test_a_new_route_may_lead_to_unread_input() -> None:
@@ -583,5 +585,7 @@ def test_an_overlay_that_changes_what_is_not_rendered_is_named(resource: str, ed
     before |= {US: f"resources: [../../base]\n{edit % 3}"}
     before |= {"deploy/base/release.yaml": release} if resource == "release.yaml" else {}
     result = change(before, {US: f"resources: [../../base]\n{edit % 1}"}, "deploy")
-    named = [one.name for one in result.environments for each in one.differences if "was changed" in each.message]
+    named = [
+        one.name for one in result.environments for difference in one.differences if "was changed" in difference.message
+    ]
     assert named == ["us"]

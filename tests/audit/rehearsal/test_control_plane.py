@@ -142,7 +142,7 @@ def test_the_command_drains_a_copy_and_leaves_the_source_alone(source: ControlPl
 
 def test_only_the_api_server_listens_and_only_on_loopback_with_authentication(source: ControlPlane) -> None:
     listeners = {
-        name: [each.laddr for each in psutil.Process(pid).net_connections("inet") if not each.raddr]
+        name: [connection.laddr for connection in psutil.Process(pid).net_connections("inet") if not connection.raddr]
         for name, pid in source.processes.pids.items()
     }
     [address] = listeners.pop("kube-apiserver")

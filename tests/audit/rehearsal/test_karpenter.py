@@ -104,8 +104,11 @@ def rehearsed(snapshot_file: Path, tmp_path_factory: pytest.TempPathFactory) -> 
         process = psutil.Popen([sys.executable, "-m", "evenkeel", "audit", *options], stdout=output, stderr=output)
         while process.poll() is None:
             with suppress(psutil.NoSuchProcess):
-                for child in (each for each in process.children() if each.name() == "karpenter"):
-                    sockets |= {(each.status, each.raddr and each.raddr.ip) for each in child.net_connections("inet")}
+                for child in (candidate for candidate in process.children() if candidate.name() == "karpenter"):
+                    sockets |= {
+                        (connection.status, connection.raddr and connection.raddr.ip)
+                        for connection in child.net_connections("inet")
+                    }
             time.sleep(2)
     text = (folder / "output").read_text()
     assert process.returncode == 1, text

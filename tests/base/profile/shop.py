@@ -60,7 +60,11 @@ def audit(*arguments: str) -> Run:
 def failures(run: Run) -> set[tuple[str, str]]:
     """Return the control and the object of each finding that fails the run."""
     findings = ((control.id, finding) for control in run.controls for finding in control.findings)
-    return {(name, each.object) for name, each in findings if not (each.advice or each.waiver or each.report_only)}
+    return {
+        (name, reported.object)
+        for name, reported in findings
+        if not (reported.advice or reported.waiver or reported.report_only)
+    }
 
 
 def failing_services(run: Run) -> set[str]:

@@ -86,6 +86,6 @@ def test_the_line_of_an_outage_accepts_no_other_scenario_and_no_much_longer_one(
     outage = replace(STUCK, kind=WeaknessKind.LIMIT_EXCEEDED, outages={"rollout": 12.0})
     BASELINE.write_text(f"version: 1\nfindings:\n{baseline_line(outage, LAST_DAY)}\n")
     POLICY.write_text(f"baseline: {BASELINE}\n")
-    later = [replace(outage, outages=each) for each in ({"rollout": 20.0}, {"rollout": 60.0}, {"node": 12.0})]
+    later = [replace(outage, outages=outages) for outages in ({"rollout": 20.0}, {"rollout": 60.0}, {"node": 12.0})]
     profile = profiles.load(policy=POLICY)
-    assert [bool(accepted_by(profile, each, {}, LAST_DAY)) for each in later] == [True, False, False]
+    assert [bool(accepted_by(profile, later_outage, {}, LAST_DAY)) for later_outage in later] == [True, False, False]

@@ -125,7 +125,10 @@ def test_guesses_are_proposals_with_reasons_and_evidence_turns_them_off() -> Non
     write({"prod/grafana.yaml": service("grafana", 1), "prod/kibana.yaml": service("kibana", 1)})
     assert evenkeel("init", ".").exit_code == 0
     profile = profiles.load(policy=POLICY)
-    assert [(each.files, each.gate) for each in profile.environments.values()] == [("prod", True), ("examples", False)]
+    assert [(environment.files, environment.gate) for environment in profile.environments.values()] == [
+        ("prod", True),
+        ("examples", False),
+    ]
     assert profile.tiers["best-effort"].match == ("shop/grafana",)
     assert "shop/grafana  # proposed: its image is a console" in POLICY.read_text()
     assert "# - shop/kibana" in POLICY.read_text()

@@ -124,7 +124,7 @@ def test_the_argument_of_a_test_overrides_the_policy_only_for_its_application(sh
     asserted = limits(shop, profile, "F-01", must_survive=True, max_outage_s=seconds)
     assert of_clients(profile, asserted, CHECKOUT) == [seconds] * 3
     others = probe("Deployment other/web"), probe(kind="api-write"), probe(kind=REFERENCE)
-    assert [asserted.of_probe(profile, each).seconds for each in others] == [9, 5, None]
+    assert [asserted.of_probe(profile, target).seconds for target in others] == [9, 5, None]
 
 
 @pytest.mark.parametrize(("fault", "seconds"), [("F-04", 0), ("F-02", 0), ("F-46", 0), ("F-21", 5)])
@@ -166,7 +166,7 @@ def test_only_the_outages_that_a_fault_intends_have_no_limit() -> None:
     profile = policy("budgets: {F-01: {api-read: 2}}")
     stopping = ClientLimits("F-01", frozenset({"app", "api-write"}), {str(CART): {}})
     probes = probe(CART), probe(kind="api-write"), probe(kind="api-read")
-    assert [stopping.of_probe(profile, each).seconds for each in probes] == [None, None, 2]
+    assert [stopping.of_probe(profile, target).seconds for target in probes] == [None, None, 2]
 
 
 @pytest.mark.parametrize(("scenario", "seconds"), [(Scenario.ZONE, 20), (Scenario.SPOT, 20), (Scenario.BALANCER, 3)])

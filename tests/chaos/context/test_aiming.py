@@ -54,7 +54,8 @@ def open_run(settings: Settings, name: str, on: Aim, target: str = "") -> Experi
 def refused_objects(run: ExperimentRun) -> list[str]:
     victim = selection.select(run.context, run.fault)
     return [
-        each.object for each in injection.refusals(run, victim, consent.blast_radius(run.context, run.fault, victim))
+        refusal.object
+        for refusal in injection.refusals(run, victim, consent.blast_radius(run.context, run.fault, victim))
     ]
 
 

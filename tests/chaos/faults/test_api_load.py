@@ -30,12 +30,12 @@ def is_about_the_control_plane(fault_id: str, target: str) -> bool:
 def api_probes_per_second(settings: Settings, fault_id: str, target: str) -> float:
     experiment, fault = runner.find_experiment(fault_id, target)
     probed = probing.targets(preparation.open_run(experiment, settings, fault), Measurement())
-    return sum(1 / each.interval_s for each in probed if each.kind.startswith("api-"))
+    return sum(1 / probe.interval_s for probe in probed if probe.kind.startswith("api-"))
 
 
 def test_the_api_is_probed_closely_only_when_it_is_the_subject(settings: Settings) -> None:
-    rates = {each: api_probes_per_second(settings, *each) for each in EXPERIMENTS}
-    assert rates == {each: 50 if is_about_the_control_plane(*each) else 7.5 for each in EXPERIMENTS}
+    rates = {experiment: api_probes_per_second(settings, *experiment) for experiment in EXPERIMENTS}
+    assert rates == {experiment: 50 if is_about_the_control_plane(*experiment) else 7.5 for experiment in EXPERIMENTS}
 
 
 @pytest.mark.parametrize(

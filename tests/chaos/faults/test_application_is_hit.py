@@ -25,7 +25,7 @@ def test_every_fault_on_workers_or_on_the_application_tests_the_application() ->
         for target, meaning in fault.targets.items()
         if any(word in f"{fault.title} {meaning}" for word in ("worker", "application", "power of a zone"))
     }
-    assert {each for each in on_workers if each[0] not in on_other_pods} <= set(APPLICATION_FAULTS)
+    assert {experiment for experiment in on_workers if experiment[0] not in on_other_pods} <= set(APPLICATION_FAULTS)
 
 
 @pytest.mark.parametrize(("fault_id", "target"), APPLICATION_FAULTS)

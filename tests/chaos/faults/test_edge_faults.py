@@ -160,9 +160,9 @@ def test_outcome_claims_only_what_the_filters_and_probes_show(
 def test_a_failure_is_not_blamed_on_one_of_two_dependencies_that_were_blocked_together(settings: Settings) -> None:
     both = (EDGE, "reference/web=192.0.2.1:443")
     failed = concluded(selected(settings, *both), during(0.01, 503)).dependencies
-    assert [each.strength for each in failed] == [None] * 2
+    assert [dependency.strength for dependency in failed] == [None] * 2
     soft = concluded(selected(settings, *both), during(0.01, 200)).dependencies
-    assert [each.strength for each in soft] == ["soft"] * 2
+    assert [dependency.strength for dependency in soft] == ["soft"] * 2
 
 
 @pytest.mark.parametrize(

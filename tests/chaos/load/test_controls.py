@@ -73,7 +73,9 @@ def test_a_control_asserts_on_figures_that_its_scenario_limits(
 
 def test_lost_requests_are_a_finding_of_a_control_and_fail_any_other_test(monkeypatch: pytest.MonkeyPatch) -> None:
     replay("manual-scaling-careless", monkeypatch)
-    assert [each.object for each in evaluate("ELA-05", new_request()).findings] == ["Load test manual-scaling, errors"]
+    assert [finding.object for finding in evaluate("ELA-05", new_request()).findings] == [
+        "Load test manual-scaling, errors"
+    ]
     with pytest.raises(pytest.fail.Exception):
         Chaos(Settings(), new_request()).load_test("manual-scaling")
 
@@ -111,7 +113,7 @@ def test_the_users_autoscaler_may_lose_only_requests_that_an_accepted_weakness_e
     recording = load_recording("autoscaling")
     recording.values |= values
     track, (start, _) = recording.subject, recording.span
-    track.seconds = [replace(each, failed=int(each.t - start == failed_at_s)) for each in track.seconds]
+    track.seconds = [replace(second, failed=int(second.t - start == failed_at_s)) for second in track.seconds]
     result = judged(recording, "autoscaling", "probes")
     monkeypatch.setattr(runner, "run", lambda *_: result)
     request, web = new_request(), Mock(kind="Deployment", namespace="shop")

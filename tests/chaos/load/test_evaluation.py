@@ -170,7 +170,8 @@ def test_new_pods_that_do_not_stay_ready_fail() -> None:
     recording = load_recording("autoscaling")
     crashed_at = recording.span[0] + 30
     map_samples(
-        recording, lambda each: msgspec.structs.replace(each, pods=each.pods[:2]) if each.at > crashed_at else each
+        recording,
+        lambda sample: msgspec.structs.replace(sample, pods=sample.pods[:2]) if sample.at > crashed_at else sample,
     )
     assert metrics_by_name(recording, "autoscaling")["enough-pods"].verdict == "fail"
 

@@ -68,7 +68,7 @@ def test_a_named_prometheus_that_is_unreachable_makes_its_figure_unknown(
     simulated.objects[HPA_PATH] = {"items": [hpa("web")]}
     simulated.objects[f"{HPA_PATH}/growing"] = hpa("web")
     settings = msgspec.structs.replace(existing_service_settings, prometheus_url="http://127.0.0.1:1")
-    [figure] = [each for each in runner.run("ELA-01", settings, "own").metrics if each.name == "prometheus-up"]
+    [figure] = [metric for metric in runner.run("ELA-01", settings, "own").metrics if metric.name == "prometheus-up"]
     assert (figure.verdict, figure.budget) == ("unknown", 1)
 
 

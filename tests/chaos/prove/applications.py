@@ -47,7 +47,7 @@ def application(*services: Service, calls: str = "", **fields: Any) -> Applicati
         soft = "~" in text
         parsed.append(ServiceCall(caller, dependency, measured=soft, soft=soft, reference=f"Service {dependency}"))
     return Application(
-        services={each.row.name: each for each in services},
+        services={member.row.name: member for member in services},
         calls=parsed,
         zones=ZONES,
         control_planes=frozenset({"master"}),
@@ -57,7 +57,7 @@ def application(*services: Service, calls: str = "", **fields: Any) -> Applicati
 
 def plan(planned: Application, *kinds: FaultKind, **constraints: Any) -> Plan:
     """Return the plan for the subjects of these kinds, or for all."""
-    subjects = [each for each in planned.subjects() if not kinds or each.kind in kinds]
+    subjects = [subject for subject in planned.subjects() if not kinds or subject.kind in kinds]
     return make_plan(planned, subjects, Constraints(**constraints))
 
 

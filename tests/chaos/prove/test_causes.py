@@ -42,7 +42,7 @@ REPLACED = [new_pod(WEB, 5), old_pod(WEB, deleted=5.1, exited=8)]
 def found(planned: PlannedFault, *sent: Requests, shop: Application = SHOP, **fields: Any) -> set[tuple[str, ...]]:
     recorded = trial(planned, *sent, **fields)
     sightings = diagnose(recorded, shop)
-    return {tuple(filter(None, each.weakness.key)) for each in sightings}
+    return {tuple(filter(None, sighting.weakness.key)) for sighting in sightings}
 
 
 def with_call(**fields: Any) -> Application:
@@ -80,7 +80,7 @@ def test_a_late_response_was_not_cut_although_a_pod_was_stopping(start: float, k
 
 def test_only_a_rollout_shows_how_long_a_pod_takes_to_stop() -> None:
     pods = [new_pod(WEB, 5), old_pod(WEB, deleted=5, exited=36)]
-    assert [trial(each, pods=pods).stop_times() for each in (ROLLOUT, KILL)] == [{WEB: 31}, {}]
+    assert [trial(planned, pods=pods).stop_times() for planned in (ROLLOUT, KILL)] == [{WEB: 31}, {}]
 
 
 def test_a_killed_pod_may_cut_its_requests() -> None:

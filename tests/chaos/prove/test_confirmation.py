@@ -65,17 +65,17 @@ def in_turn(*sent: Requests) -> Callable[[PlannedFault], Trial]:
 
 def kinds(run: Rehearsal) -> tuple[list[WeaknessKind], list[WeaknessKind]]:
     """Return those of the confirmed weaknesses, and those of the others."""
-    return [each.kind for each in run.findings.weaknesses.confirmed], [
-        each.kind for each in run.findings.weaknesses.unconfirmed()
+    return [weakness.kind for weakness in run.findings.weaknesses.confirmed], [
+        weakness.kind for weakness in run.findings.weaknesses.unconfirmed()
     ]
 
 
 def test_a_weakness_that_repeats_alone_is_named_once_and_fails_its_faults_and_the_run() -> None:
     run = Rehearsal(PAIR, ROLLOUT).run(shows(requests(WEB, BLIP), requests(API)))
-    assert [each.targets for each in run.faults] == [(API, WEB), (WEB,)]
+    assert [planned.targets for planned in run.faults] == [(API, WEB), (WEB,)]
     assert (kinds(run), run.exit_code) == (([WeaknessKind.FAILED_REQUESTS], []), 1)
-    assert [each.verdict for each in run.findings.experiments] == [Verdict.FAIL, Verdict.FAIL]
-    verdicts = {subject.service: each.verdict for subject, each in run.findings.tested.items()}
+    assert [experiment.verdict for experiment in run.findings.experiments] == [Verdict.FAIL, Verdict.FAIL]
+    verdicts = {subject.service: tested.verdict for subject, tested in run.findings.tested.items()}
     assert verdicts == {API: Verdict.PASS, WEB: Verdict.FAIL}
 
 
@@ -116,8 +116,8 @@ def loses_work_with_api(planned: PlannedFault) -> Trial:
 
 def test_the_targets_of_a_fault_that_can_not_tell_them_apart_are_tested_again_alone() -> None:
     run = Rehearsal(PAIR, ROLLOUT).run(loses_work_with_api)
-    assert Counter(each.targets for each in run.faults) == {(API, WEB): 1, (API,): 1, (WEB,): 1}
-    assert [each.key for each in run.findings.weaknesses.confirmed] == [(WeaknessKind.WORK_LOST, API, "")]
+    assert Counter(planned.targets for planned in run.faults) == {(API, WEB): 1, (API,): 1, (WEB,): 1}
+    assert [weakness.key for weakness in run.findings.weaknesses.confirmed] == [(WeaknessKind.WORK_LOST, API, "")]
     assert not run.findings.weaknesses.unconfirmed()
 
 
@@ -133,7 +133,9 @@ def test_what_only_a_shared_fault_shows_is_not_confirmed_and_no_pass() -> None:
 def test_a_journey_that_fails_with_a_single_pod_casts_no_doubt_on_the_other_targets() -> None:
     shop = application(service(WEB, cell(ROLLOUT), replicas=2), service(DB, cell(ROLLOUT)))
     sent = requests(WEB), requests(DB)
-    run = Rehearsal(shop, ROLLOUT).run(lambda each: trial(each, *sent, journey(*[BLIP] * (DB in each.targets))))
+    run = Rehearsal(shop, ROLLOUT).run(
+        lambda planned: trial(planned, *sent, journey(*[BLIP] * (DB in planned.targets)))
+    )
     assert (len(run.faults), kinds(run), run.exit_code) == (2, ([], []), 0)
 
 
@@ -147,11 +149,13 @@ def test_a_suspect_that_disappears_before_its_repetition_stays_unconfirmed(gone:
 
 
 def test_calls_that_shared_a_fault_in_which_a_journey_failed_are_blocked_again_alone() -> None:
-    shop = dataclasses.replace(CALLERS, calls=[dataclasses.replace(each, expected=False) for each in CALLERS.calls])
+    shop = dataclasses.replace(CALLERS, calls=[dataclasses.replace(call, expected=False) for call in CALLERS.calls])
     run = Rehearsal(shop, Stage.SILENT).run(
         lambda planned: trial(planned, journey(*[Failing(1, 20)] * (f"{API}={DB}" in planned.targets)))
     )
-    assert [each.key for each in run.findings.weaknesses.confirmed] == [(WeaknessKind.HIDDEN_DEPENDENCY, API, DB)]
+    assert [weakness.key for weakness in run.findings.weaknesses.confirmed] == [
+        (WeaknessKind.HIDDEN_DEPENDENCY, API, DB)
+    ]
 
 
 @pytest.mark.parametrize("cpu_wait", [0, 0.95], ids=["ambiguous", "overloaded"])
@@ -212,7 +216,7 @@ def test_each_overload_halves_what_may_start_at_once() -> None:
 
 def test_calls_that_overloaded_the_cluster_together_are_not_disturbed_together_again() -> None:
     run = Rehearsal(CALLERS, Stage.SLOW).run(shows(requests(WEB), pods=[old_pod(WEB, restarts=[9])], cpu_wait=1))
-    assert [len(each.targets) > 1 for each in run.faults].count(True) == 1
+    assert [len(planned.targets) > 1 for planned in run.faults].count(True) == 1
 
 
 def own_notes(run: Rehearsal) -> list[str]:
@@ -263,8 +267,8 @@ def test_the_outage_of_a_caller_is_blamed_on_the_service_that_was_hit(calls: str
     web = service(WEB, replace(pod, chain=[WEB, DB]))
     run = Rehearsal(application(web, service(DB, pod), calls=calls), Scenario.POD)
     broken = requests(WEB, Failing(0, 14)), requests(DB, Failing(0, db_out_s))
-    run.run(lambda each: trial(each, *(broken if DB in each.targets else (requests(WEB), requests(DB)))))
-    assert [each.key for each in run.findings.weaknesses.confirmed] == [(WeaknessKind.LIMIT_EXCEEDED, DB, "")]
+    run.run(lambda planned: trial(planned, *(broken if DB in planned.targets else (requests(WEB), requests(DB)))))
+    assert [weakness.key for weakness in run.findings.weaknesses.confirmed] == [(WeaknessKind.LIMIT_EXCEEDED, DB, "")]
 
 
 @pytest.mark.parametrize(
@@ -284,9 +288,9 @@ def test_an_outage_in_the_baseline_accepts_no_other_and_no_longer_one(recorded: 
 def test_a_known_weakness_needs_no_repetition_and_hides_no_new_one() -> None:
     known = FindingEntry(WeaknessKind.FAILED_REQUESTS, f"Deployment {WEB}", expires=date.max)
     run = Rehearsal(dataclasses.replace(PAIR, acceptance=Acceptance(recorded=Baseline(1, (known,)))), ROLLOUT)
-    run.run(lambda each: trial(each, *(requests(name, BLIP) for name in each.targets)))
-    assert [each.targets for each in run.faults] == [(API, WEB), (API,)]
-    assert [each.service for each in run.findings.weaknesses.confirmed] == [WEB, API]
+    run.run(lambda planned: trial(planned, *(requests(name, BLIP) for name in planned.targets)))
+    assert [planned.targets for planned in run.faults] == [(API, WEB), (API,)]
+    assert [weakness.service for weakness in run.findings.weaknesses.confirmed] == [WEB, API]
 
 
 def test_one_fault_of_a_required_scenario_and_its_repetition_are_outside_the_time_limit() -> None:
@@ -294,7 +298,7 @@ def test_one_fault_of_a_required_scenario_and_its_repetition_are_outside_the_tim
 
     def planned(**constraints: Any) -> list[object]:
         limits = Constraints(seconds=0, required=[Scenario.NODE], **constraints)
-        return [each.kind for each in make_plan(shop, shop.subjects(), limits).faults]
+        return [planned_fault.kind for planned_fault in make_plan(shop, shop.subjects(), limits).faults]
 
     assert planned(due=[Scenario.NODE]) == planned(first=shop.subjects()) == [Scenario.NODE]
     assert planned() == []
@@ -303,7 +307,9 @@ def test_one_fault_of_a_required_scenario_and_its_repetition_are_outside_the_tim
 def test_failures_that_a_longer_baseline_shows_too_are_not_confirmed() -> None:
     sent = requests(WEB, Failing(15, 15.5))
     run = Rehearsal(ALONE, ROLLOUT).run(shows(sent), time_for=1)
-    assert [each.is_faint for suspected in run.findings.weaknesses.suspected.values() for each in suspected] == [True]
+    assert [
+        sighting.is_faint for suspected in run.findings.weaknesses.suspected.values() for sighting in suspected
+    ] == [True]
     assert not run.run(shows(sent, noise={sent.name: 0.01})).findings.weaknesses.confirmed
 
 
@@ -326,7 +332,7 @@ def with_history(sent: Requests, **fields: Any) -> Requests:
 )
 def test_a_gap_in_the_measurement_is_no_pass(record: Callable[[PlannedFault], Trial | None]) -> None:
     run = Rehearsal(application(service(WEB, cell(Scenario.POD))), Scenario.POD).run(record)
-    assert ([each.omission for each in run.untested], run.exit_code) == ([Omission.NOT_MEASURED], 5)
+    assert ([untested.omission for untested in run.untested], run.exit_code) == ([Omission.NOT_MEASURED], 5)
 
 
 def test_a_shared_fault_that_left_a_gap_is_repeated_for_each_service_alone() -> None:
@@ -373,15 +379,17 @@ def test_a_call_that_no_request_makes_is_not_tested(functional: bool, omission: 
     run = Rehearsal(shop, Stage.SILENT, Stage.SLOW, Stage.GONE)
     run.run(shows(requests(WEB, functional=functional), unused=[f"{WEB}={DB}"]))
     assert (len(run.faults), run.findings.tested, run.findings.calls) == (1, {}, {})
-    assert {each.subject.stage: each.omission for each in run.untested}[Stage.SILENT] is omission
+    assert {untested.subject.stage: untested.omission for untested in run.untested}[Stage.SILENT] is omission
 
 
 def test_a_worker_that_got_no_job_in_a_shared_fault_gets_a_fault_of_its_own() -> None:
     mailer = "shop/mailer"
     shop = application(service(WEB), worker(mailer), service(DB), calls=f"{WEB}>{DB} {mailer}>{DB}")
     run = Rehearsal(shop, Stage.SILENT)
-    run.run(lambda each: trial(each, requests(WEB), journey(), unused=[f"{mailer}={DB}"] * (len(each.targets) > 1)))
-    assert ([len(each.targets) for each in run.faults], len(run.findings.tested)) == ([2, 1], 2)
+    run.run(
+        lambda planned: trial(planned, requests(WEB), journey(), unused=[f"{mailer}={DB}"] * (len(planned.targets) > 1))
+    )
+    assert ([len(planned.targets) for planned in run.faults], len(run.findings.tested)) == ([2, 1], 2)
 
 
 @pytest.mark.parametrize(
@@ -396,7 +404,7 @@ def test_a_worker_that_got_no_job_in_a_shared_fault_gets_a_fault_of_its_own() ->
 )
 def test_only_a_request_of_the_user_shows_that_a_dependency_is_soft(sent: Requests, responses: list[Response]) -> None:
     run = Rehearsal(application(service(WEB), service(DB), calls=f"{WEB}>{DB}"), Stage.SILENT).run(shows(sent))
-    assert [each.response for each in run.findings.calls.values()] == responses
+    assert [outcome.response for outcome in run.findings.calls.values()] == responses
 
 
 def random_application(chance: random.Random) -> Application:
@@ -411,9 +419,9 @@ def random_application(chance: random.Random) -> Application:
 def test_a_run_ends_and_accounts_for_every_subject_whatever_its_faults_show(seed: int) -> None:
     chance = random.Random(seed)
     shop = random_application(chance)
-    names = [name for name, each in shop.services.items() if not each.unsupported_reason and each.app.service]
+    names = [name for name, member in shop.services.items() if not member.unsupported_reason and member.app.service]
     periods: list[list[Failing]] = [[], [], [BLIP], [Failing(1)], [hanging(1, 20)]]
-    choices = [[requests(name, *each) for each in periods] for name in names]
+    choices = [[requests(name, *failing) for failing in periods] for name in names]
     buy = journey()
 
     def record(planned: PlannedFault) -> Trial | None:
@@ -431,7 +439,7 @@ def test_a_run_ends_and_accounts_for_every_subject_whatever_its_faults_show(seed
     most = (MAX_ATTEMPTS + 2) * len(shop.subjects())
     run = Rehearsal(shop).run(record, time_for=most)
     assert len(run.faults) < most
-    assert {*run.findings.tested, *(each.subject for each in run.untested)} >= set(shop.subjects())
+    assert {*run.findings.tested, *(untested.subject for untested in run.untested)} >= set(shop.subjects())
     assert run.exit_code == (1 if run.findings.weaknesses.confirmed else 5)
 
 
@@ -456,7 +464,7 @@ def test_a_pass_says_what_it_does_not_mean(
 ) -> None:
     shop = application(service(WEB, probes_s=frozenset([probe_s])), service(DB), calls=f"{WEB}>{DB}")
     run = Rehearsal(shop, Stage.SILENT, stage).run(shows(requests(WEB, *failing)))
-    assert run.findings.caveats == {(each, WEB) for each in caveats}
+    assert run.findings.caveats == {(caveat, WEB) for caveat in caveats}
 
 
 @pytest.mark.parametrize(("created", "code"), [(1, 1), (19, 5), (21, 5)])
@@ -487,7 +495,7 @@ def test_a_service_that_never_responded_is_not_estimated_to_be_ok() -> None:
 
 def test_a_fault_on_a_service_that_fails_already_does_not_pass() -> None:
     run = Rehearsal(ALONE, ROLLOUT).run(shows(unsteady={WEB}))
-    assert [each.verdict for each in run.findings.experiments] == [Verdict.UNKNOWN]
+    assert [experiment.verdict for experiment in run.findings.experiments] == [Verdict.UNKNOWN]
 
 
 @pytest.mark.parametrize(("recorded_s", "code"), [(300, 0), (30, 5)])
@@ -499,7 +507,7 @@ def test_a_possible_outage_that_did_not_happen_is_no_doubt_if_the_baseline_has_i
     )
     run = Rehearsal(shop, Scenario.POD).run(shows(requests(WEB)))
     assert run.exit_code == code
-    assert Verdict.PASS not in [each.verdict for each in run.findings.tested.values()]
+    assert Verdict.PASS not in [tested.verdict for tested in run.findings.tested.values()]
 
 
 @pytest.mark.parametrize("ports", [1, 2])

@@ -128,7 +128,7 @@ def test_a_caller_whose_container_restarted_gets_the_time_to_start(restarts: lis
     running, traffic = executor(requests(WEB), failing=[WEB])
     traffic.pods = lambda: [old_pod(WEB, restarts=restarts)]
     running.watch(replace(SHOP, services={**SHOP.services, WEB: service(WEB, start_s=40)}), KILL, 0, 25, 0)
-    waits = [each.args for each in traffic.wait_until_steady.call_args_list]
+    waits = [wait.args for wait in traffic.wait_until_steady.call_args_list]
     assert max(timeout_s for services, timeout_s in waits if WEB in services) == longest_s
 
 
@@ -308,7 +308,7 @@ def test_a_rollback_after_the_pause_does_not_prolong_the_outage_at_any_rate(rate
     calls: list[Call] = []
 
     def send(error: str, count: int) -> None:
-        calls.extend([Call("GET /", (len(calls) + each) / rate, 0.01, error) for each in range(count)])
+        calls.extend([Call("GET /", (len(calls) + index) / rate, 0.01, error) for index in range(count)])
 
     send("status 503", 12 * rate)
     while outages.may_relapse(calls):

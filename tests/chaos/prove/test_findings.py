@@ -43,7 +43,7 @@ def after(shop: Application, scenario: Scenario, planned: str, result: Experimen
         PlannedFault(scenario, ("a",) if hits_nodes(scenario) else tuple(planned.split()), subjects),
         result,
     )
-    matrix = findings.with_measurements(Matrix(rows=[each.row for each in shop.services.values()]))
+    matrix = findings.with_measurements(Matrix(rows=[member.row for member in shop.services.values()]))
     return findings, {row.name: row.cells[0].basis for row in matrix.rows}
 
 
@@ -52,7 +52,7 @@ def test_a_service_that_stood_by_is_not_a_measured_ok_even_if_the_plan_expected_
     result = experiment(*map(probed, shop.services), fault="F-08", hit=hit("shop/web"))
     findings, bases = after(shop, Scenario.DRAIN, "shop/web shop/moved", result)
     assert bases == {"shop/web": Basis.MEASURED, "shop/moved": Basis.ESTIMATED, "shop/other": Basis.ESTIMATED}
-    assert [[each.service for each in kept] for kept in (findings.tested, findings.unmeasured)] == [
+    assert [[entry.service for entry in kept] for kept in (findings.tested, findings.unmeasured)] == [
         ["shop/web"],
         ["shop/moved"],
     ]
@@ -61,8 +61,8 @@ def test_a_service_that_stood_by_is_not_a_measured_ok_even_if_the_plan_expected_
 
 def services_of_one_database() -> Application:
     roles = [service(name, cell(Scenario.POD)) for name in ("db-ro", "db-rw")]
-    rows = [replace(each.row, workloads=["Cluster db"], shares_workload=True) for each in roles]
-    return application(*(dataclasses.replace(each, row=row) for each, row in zip(roles, rows, strict=True)))
+    rows = [replace(role.row, workloads=["Cluster db"], shares_workload=True) for role in roles]
+    return application(*(dataclasses.replace(role, row=row) for role, row in zip(roles, rows, strict=True)))
 
 
 def test_the_probe_of_one_role_does_not_measure_the_service_of_another() -> None:

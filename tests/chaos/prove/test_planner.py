@@ -46,7 +46,9 @@ def test_the_node_of_the_worst_case_is_hit_although_another_runs_more_services()
     web = service("web", outage(Scenario.NODE, {"Node a": 5, "Node c": 300}), nodes="a c")
     others = [service(name, cell(Scenario.NODE), nodes="a") for name in ("x", "y")]
     [fault] = [
-        each for each in plan(application(web, *others)).faults if Subject("web", Scenario.NODE) in each.subjects
+        planned
+        for planned in plan(application(web, *others)).faults
+        if Subject("web", Scenario.NODE) in planned.subjects
     ]
     assert fault.targets == ("c",)
 
@@ -73,7 +75,7 @@ def test_a_dependency_goes_through_every_stage_unless_it_is_outside_the_namespac
         **{stage: ["web=db", "web=other/db"] for stage in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES)},
         **{stage: ["db"] for stage in (Stage.GONE, Stage.AWAY_AT_START)},
     }
-    assert {each.omission for each in made.untested} == {Omission.UNSUPPORTED}
+    assert {untested.omission for untested in made.untested} == {Omission.UNSUPPORTED}
 
 
 def test_no_more_workloads_start_at_once_than_the_cluster_can_carry() -> None:
@@ -146,11 +148,11 @@ def test_every_subject_is_accounted_for_once_and_no_shared_fault_is_ambiguous(se
     seconds = chance.uniform(60, 1500)
     made = plan(shop, seconds=seconds)
     planned = [subject for fault in made.faults for subject in fault.subjects]
-    assert Counter([*planned, *(each.subject for each in made.untested)]) == Counter(shop.subjects())
+    assert Counter([*planned, *(untested.subject for untested in made.untested)]) == Counter(shop.subjects())
     assert made.seconds <= seconds
     for fault in made.faults:
-        blocked = [shop.call(each) for each in fault.subjects if fault.kind is Stage.SILENT]
-        for first, second in permutations((each.partition("=")[0] for each in fault.targets), 2):
+        blocked = [shop.call(call_subject) for call_subject in fault.subjects if fault.kind is Stage.SILENT]
+        for first, second in permutations((target.partition("=")[0] for target in fault.targets), 2):
             assert second not in shop.needs(first, blocked=blocked)
 
 
@@ -162,7 +164,7 @@ def test_a_refused_target_is_replaced_by_an_equally_good_one() -> None:
 def test_a_refused_worst_case_is_not_replaced_by_a_milder_one() -> None:
     web = service("web", outage(Scenario.NODE, {"Node a": 300, "Node b": 5}))
     made = plan(application(web), Scenario.NODE, refused={Aim(Scenario.NODE, "a"): (Omission.REFUSED, "no consent")})
-    assert (made.faults, [each.reason for each in made.untested]) == ([], ["no consent"])
+    assert (made.faults, [untested.reason for untested in made.untested]) == ([], ["no consent"])
 
 
 def test_a_refused_service_does_not_keep_the_others_from_their_shared_fault() -> None:
@@ -175,7 +177,7 @@ def test_what_no_fault_can_test_is_listed_with_the_reason() -> None:
     down = dataclasses.replace(service("down"), row=Row(name="down", down_reason="no pod is Ready"))
     made = plan(application(service("db", kind="Cluster"), service("job", kind="Job"), down))
     assert [fault.subjects for fault in made.faults] == [(Subject("db", Scenario.POD),)]
-    assert {str(each.subject): each.omission for each in made.untested} == {
+    assert {str(untested.subject): untested.omission for untested in made.untested} == {
         **dict.fromkeys(["db rollout", "job pod", "job rollout"], Omission.UNSUPPORTED),
         **dict.fromkeys(["down pod", "down rollout"], Omission.REFUSED),
     }
@@ -205,14 +207,16 @@ def test_a_fault_that_does_not_fit_is_left_out_and_shorter_ones_still_run() -> N
     web = service("web", POD, cell(Scenario.NODE, Effect.UNKNOWN), eviction_s=300)
     made = plan(application(web, detection_s=50), Scenario.POD, Scenario.NODE, seconds=300)
     assert [fault.scenario for fault in made.faults] == [Scenario.POD]
-    assert [each.omission for each in made.untested] == [Omission.NO_TIME]
+    assert [untested.omission for untested in made.untested] == [Omission.NO_TIME]
 
 
 def test_a_fault_that_the_cluster_does_not_offer_is_not_blamed_on_the_time() -> None:
     made = plan(
         application(service("web", DRAIN)), Scenario.DRAIN, seconds=1, unavailable={Scenario.DRAIN: "no access"}
     )
-    assert [(each.omission, each.reason) for each in made.untested] == [(Omission.NOT_APPLICABLE, "no access")]
+    assert [(untested.omission, untested.reason) for untested in made.untested] == [
+        (Omission.NOT_APPLICABLE, "no access")
+    ]
 
 
 def test_a_node_failure_lasts_until_the_pods_are_replaced() -> None:
@@ -226,7 +230,7 @@ def test_a_fault_that_will_break_a_client_again_includes_the_time_for_its_restar
     shop = application(service("web", POD, start_s=20), service("db", POD), calls="web>db")
     fragile = dataclasses.replace(shop, calls=[dataclasses.replace(shop.calls[0], breaks_caller=True)])
     before, after = (
-        {fault.targets: fault.seconds for fault in plan(each, Scenario.POD).faults} for each in (shop, fragile)
+        {fault.targets: fault.seconds for fault in plan(variant, Scenario.POD).faults} for variant in (shop, fragile)
     )
     assert after["db",] - before["db",] >= 20
     assert after["web",] == before["web",]

@@ -80,7 +80,9 @@ def test_invalid_input_is_rejected_and_nothing_is_changed(
 
 
 def test_only_the_requested_scenarios_are_selected() -> None:
-    assert [each.scenario for each in Scope(service="shop/cart", columns=["node"]).subjects(SHOP)] == [Scenario.NODE]
+    assert [subject.scenario for subject in Scope(service="shop/cart", columns=["node"]).subjects(SHOP)] == [
+        Scenario.NODE
+    ]
     assert len(Scope(service="shop/cart").subjects(SHOP)) == 3
     with pytest.raises(UsageError, match="choose from pod, rollout, node"):
         Scope(service="shop/cart", columns=["nodes"]).check(SHOP)
@@ -96,13 +98,13 @@ def test_a_scenario_that_was_not_requested_is_not_listed_as_untested(
     requested, other = Subject("shop/web", Scenario.POD), Subject("shop/web", Scenario.ROLLOUT)
     for subject in (requested, other):
         plan_run.findings.give_up(subject, "it can show nothing")
-    assert [each.subject for each in plan_run.untested("")] == [requested]
+    assert [untested.subject for untested in plan_run.untested("")] == [requested]
 
 
 def test_a_node_fault_probes_the_services_that_it_hits_first_and_all_others_too() -> None:
     shop = application(service("shop/web", nodes="b"), service("shop/job", kind="Job"), service("shop/cart"))
     [prepared] = experiments.prepare(shop, NODE_FAILURE, Settings(profile="kind"))
-    assert [each.service for each in prepared.settings.applications] == ["cart", "web"]
+    assert [app.service for app in prepared.settings.applications] == ["cart", "web"]
     with pytest.raises(UsageError, match=r"exactly one workload .*behind it is Job"):
         Scope(service="shop/job").check(application(shop.services["shop/job"]))
 
@@ -131,7 +133,9 @@ def test_a_cell_over_its_limit_fails_although_its_estimate_is_confirmed(
     findings = Findings()
     fault = PlannedFault(Scenario.NODE, ("a",), planned)
     findings.add(application(service("shop/cart", estimate)), fault, concluded(result), trial(fault))
-    verdicts = {each.verdict for each in findings.experiments} | {each.verdict for each in findings.tested.values()}
+    verdicts = {outcome.verdict for outcome in findings.experiments} | {
+        tested.verdict for tested in findings.tested.values()
+    }
     assert verdicts == {Verdict.FAIL if fails else Verdict.PASS}
     assert (exit_code(findings) == 1) is fails
     assert (result.verdict, result.checks) == (Verdict.PASS, [])

@@ -35,7 +35,7 @@ def test_a_request_without_any_sample_was_not_measured() -> None:
 
 def test_a_probe_that_was_not_sent_is_a_gap_and_no_failure() -> None:
     history = _history(EACH_SECOND, [*samples([0]), *samples([1], ProbeOutcome.SKIPPED), *samples([2])], 2.5, 0)
-    assert ([each.ok for each in history.calls], history.stalls) == ([True, True], [(1, 2)])
+    assert ([call.ok for call in history.calls], history.stalls) == ([True, True], [(1, 2)])
 
 
 def test_forgotten_samples_are_no_gap() -> None:
@@ -66,8 +66,8 @@ def lives(first: Pod, *later: Pod) -> PodLives:
     """Return the history in which `first` was there before, and one of the others was seen each second."""
     history = PodLives({"shop/web": LabelSelector(match_labels={"app": "web"})})
     history.update_pod(first, Seen(0, 0), initial=True)
-    for at, each in enumerate(later, 1):
-        history.update_pod(each, Seen(at, at))
+    for at, later_pod in enumerate(later, 1):
+        history.update_pod(later_pod, Seen(at, at))
     return history
 
 

@@ -51,17 +51,17 @@ def test_each_weakness_gets_a_short_test_that_fits_the_public_api(of: FaultKind)
     without_client = (WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS, WeaknessKind.COUPLED_START)
     for kind in WeaknessKind:
         clients: list[Requests | None] = [None] if kind in without_client else [PAGE, journey()]
-        for text in (source(kind, of, requests=each, watch_s=watch_s) for each in clients for watch_s in (0, 30)):
+        for text in (source(kind, of, requests=client, watch_s=watch_s) for client in clients for watch_s in (0, 30)):
             tree = ast.parse(text)
             imported = {node.module for node in tree.body if isinstance(node, ast.ImportFrom)}
-            imported |= {each.name for node in tree.body if isinstance(node, ast.Import) for each in node.names}
+            imported |= {alias.name for node in tree.body if isinstance(node, ast.Import) for alias in node.names}
             assert imported <= {"evenkeel.testing", "os", "time"}, text
             assert len(text.splitlines()) <= MAX_LINES, text
             names = [node for node in ast.walk(tree) if isinstance(node, ast.Name)]
             bound = {"chaos", "Chaos", "eventually", *imported, *(n.id for n in names if isinstance(n.ctx, ast.Store))}
             assert {node.id for node in names} <= bound, text
             for name, call in calls_of_chaos(tree):
-                named = {str(each.arg): each.value for each in call.keywords}
+                named = {str(keyword.arg): keyword.value for keyword in call.keywords}
                 inspect.signature(getattr(Chaos, name)).bind(None, *call.args, **named)
 
 
@@ -97,7 +97,7 @@ def test_the_command_disrupts_no_other_cluster_or_namespace_than_the_run() -> No
 def test_a_stuck_worker_is_judged_by_the_work_that_is_submitted_after_the_fault() -> None:
     [*_, test] = ast.parse(source(WeaknessKind.NO_RECOVERY, Stage.GONE, requests=journey(), is_stalled=True)).body
     assert isinstance(test, ast.FunctionDef)
-    during, after, check = (ast.unparse(each) for each in test.body)
+    during, after, check = (ast.unparse(statement) for statement in test.body)
     assert ("lost" in during, "chaos.fault" in after, check) == (False, False, "assert later.lost == 0")
 
 
@@ -141,7 +141,7 @@ def test_a_burst_meets_the_lost_responses_however_long_the_fault_took_to_prove(p
 def test_equally_named_services_of_two_namespaces_get_their_own_files() -> None:
     both = application(service(WEB), service("admin/web"))
     assert (
-        len({reproducers.file_name(both, Weakness(WeaknessKind.RESTARTS, each, "", "")) for each in both.services}) == 2
+        len({reproducers.file_name(both, Weakness(WeaknessKind.RESTARTS, name, "", "")) for name in both.services}) == 2
     )
 
 

@@ -39,7 +39,7 @@ def test_a_call_to_single_pods_is_tested_as_far_as_it_can_be(dependency: Service
     edges = [Edge("Deployment shop/web", "Deployment shop/db", Strength.HARD, "manifest")]
     made = plan(replace(shop, calls=find_calls(shop.services, written=edges, known=edges, measured=[])), *Stage)
     assert {fault.kind for fault in made.faults} == stages
-    assert {each.subject.stage for each in made.untested} == set(Stage) - stages - {
+    assert {untested.subject.stage for untested in made.untested} == set(Stage) - stages - {
         Stage.RESTARTED,
         Stage.CRASH,
         Stage.PROCESS,

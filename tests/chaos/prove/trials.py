@@ -64,10 +64,14 @@ def requests(
     samples = []
     for seq in range((end - START) * RATE):
         at = START + seq / RATE
-        period = next((each for each in periods if each.start <= at < each.end), Failing(at, at, ProbeOutcome.OK, 200))
+        period = next(
+            (candidate for candidate in periods if candidate.start <= at < candidate.end),
+            Failing(at, at, ProbeOutcome.OK, 200),
+        )
         samples.append(Sample.of(name, seq, at, at, at + period.duration_s, period.outcome, period.status))
     samples = [
-        replace(each, error="late") if each.ok and each.duration_s > target.timeout_s else each for each in samples
+        replace(sample, error="late") if sample.ok and sample.duration_s > target.timeout_s else sample
+        for sample in samples
     ]
     return Requests(name, CallHistory(samples, START, end, stalls=list(stalls)), service, target)
 
@@ -77,7 +81,9 @@ def health_checks(service: str, *periods: Failing) -> Requests:
 
 
 def journey(*periods: Failing) -> Requests:
-    calls = [Call("buy", each.start, each.duration_s, each.error) for each in requests("", *periods).history.calls]
+    calls = [
+        Call("buy", sample.start, sample.duration_s, sample.error) for sample in requests("", *periods).history.calls
+    ]
     return Requests("buy", CallHistory(calls, START, END), journey="journeys.py::buy")
 
 
@@ -102,7 +108,7 @@ def fault(kind: FaultKind, *names: str) -> PlannedFault:
 def trial(planned: PlannedFault, *sent: Requests, **fields: Any) -> Trial:
     """Return a trial in which the services of the requests that still fail at the end are `failing`."""
     times: dict[str, Any] = {"injected": 0, "in_place": 1, "lifted": 20, "healthy": 25, "ended": END}
-    failing = {each.service for each in sent if each.service and each.is_failing}
+    failing = {traffic.service for traffic in sent if traffic.service and traffic.is_failing}
     return Trial(fault=planned, requests=sent, **times | {"failing": failing} | fields)
 
 
@@ -144,7 +150,7 @@ class Rehearsal:
         self.findings = findings or Findings()
         self.faults: list[PlannedFault] = []
         self.untested: list[Untested] = []
-        self._subjects = [each for each in application.subjects() if not kinds or each.kind in kinds]
+        self._subjects = [subject for subject in application.subjects() if not kinds or subject.kind in kinds]
 
     def run(self, record: Callable[[PlannedFault], Trial | None], *, time_for: int = 200, **fields: Any) -> Rehearsal:
         """Plan again after each fault, until none is left or `time_for` faults have run. `fields` go to `result_of`."""

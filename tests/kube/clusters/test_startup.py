@@ -70,7 +70,7 @@ def test_an_obstacle_is_announced_once_within_a_minute_while_another_workload_is
 
 
 def test_an_obstacle_that_passes_is_never_announced() -> None:
-    watch = Watch(lambda each: pytest.fail(str(each)))
+    watch = Watch(lambda obstacle: pytest.fail(str(obstacle)))
     watch.update({DB: Pending(NO_IMAGE)}, 0)
     watch.update({DB: Pending()}, CERTAIN_S)
     assert not watch.is_over
@@ -90,4 +90,4 @@ def test_a_workload_that_never_becomes_ready_is_an_obstacle_in_the_end() -> None
     watch = Watch(lambda _: None)
     watch.update({WEB: Pending()}, 0)
     watch.update({WEB: Pending()}, TIMEOUT_S)
-    assert (watch.is_over, [each.cause for each in watch.obstacles()]) == (True, [Cause.NOT_READY])
+    assert (watch.is_over, [obstacle.cause for obstacle in watch.obstacles()]) == (True, [Cause.NOT_READY])

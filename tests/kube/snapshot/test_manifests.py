@@ -157,7 +157,9 @@ def test_a_kustomize_patch_is_not_a_workload_and_its_error_names_the_overlay(tmp
     (problem,) = snapshot.problems
     assert problem.patch
     assert f"kustomize build {tmp_path / 'production'} | evenkeel audit -" in str(problem)
-    assert [each.file for each in snapshot.list_objects(Deployment)] == [str(tmp_path / "base" / "web.yaml")]
+    assert [deployment.file for deployment in snapshot.list_objects(Deployment)] == [
+        str(tmp_path / "base" / "web.yaml")
+    ]
 
 
 def test_without_a_kustomization_a_partial_workload_is_read_as_a_workload(tmp_path: Path) -> None:

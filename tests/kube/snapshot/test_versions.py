@@ -35,7 +35,7 @@ def test_a_kind_missing_from_the_newest_group_version_is_read_from_an_older_one(
     listing = live.list_kind(
         Client({"server": "http://localhost"}, {}), by_model(PeerAuthentication), VERSIONS, live.ReadLimiter()
     )
-    assert [each.name for each in listing.objects] == ["default"]
+    assert [obj.name for obj in listing.objects] == ["default"]
     assert requested_paths == [f"/apis/security.istio.io/{v}/peerauthentications" for v in ("v1", "v1beta1")]
 
 

@@ -30,8 +30,8 @@ class Proof(NamedTuple):
     def confirmed(self) -> dict[tuple[str, str, str], Weakness]:
         """The weaknesses, by keys as in `CAUSES`."""
         return {
-            (each.kind, each.service.rpartition("/")[2], each.dependency.rpartition("/")[2]): each
-            for each in self.plan.weaknesses
+            (weakness.kind, weakness.service.rpartition("/")[2], weakness.dependency.rpartition("/")[2]): weakness
+            for weakness in self.plan.weaknesses
         }
 
 

@@ -75,7 +75,7 @@ class Auditor:
         """Run one audit. Without `evidence`, only API objects are read, which takes half a second."""
         snapshot = live.read(self._client, discovery.read_facts(self.lab, self._client), evidence=evidence)
         arguments = fixture_values(snapshot, self.profile)
-        return {each.id: self._evaluate(each, snapshot, arguments) for each in self.controls}
+        return {control.id: self._evaluate(control, snapshot, arguments) for control in self.controls}
 
     def baseline(self, *, evidence: bool = False) -> Mapping[str, ControlResult]:
         """Return the first audit without findings. Leader elections after a start or a fault may delay it."""

@@ -94,12 +94,12 @@ def created(*objects: Object) -> Mutation:
     @contextmanager
     def mutation(_: Lab, rest: Rest) -> Iterator[None]:
         try:
-            for each in objects:
-                create(rest, each)
+            for obj in objects:
+                create(rest, obj)
             yield
         finally:
-            for each in reversed(objects):
-                delete(rest, each)
+            for obj in reversed(objects):
+                delete(rest, obj)
 
     return mutation
 
@@ -225,8 +225,8 @@ def combined(*mutations: Mutation) -> Mutation:
     @contextmanager
     def mutation(lab: Lab, rest: Rest) -> Iterator[None]:
         with ExitStack() as stack:
-            for each in mutations:
-                stack.enter_context(each(lab, rest))
+            for part in mutations:
+                stack.enter_context(part(lab, rest))
             yield
 
     return mutation

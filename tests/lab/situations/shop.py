@@ -32,20 +32,20 @@ def manifest(kind: str, name: str, api_version: str = "v1", namespace: str = SHO
 
 def objects() -> Iterator[Object]:
     """The lab's reference application with two replicas in a namespace of its own, called from inside only."""
-    for each in yaml.safe_load_all(MANIFEST.read_text()):
-        if each["kind"] == "PriorityClass":
+    for obj in yaml.safe_load_all(MANIFEST.read_text()):
+        if obj["kind"] == "PriorityClass":
             continue
-        if each["kind"] == "Namespace":
-            each["metadata"]["name"] = SHOP
+        if obj["kind"] == "Namespace":
+            obj["metadata"]["name"] = SHOP
         else:
-            each["metadata"]["namespace"] = SHOP
-        if each["kind"] == "Deployment":
-            each["spec"]["replicas"] = 2
-        if each["kind"] == "Service":
-            each["spec"] = {"selector": LABELS, "ports": [{"name": "http", "port": 80, "targetPort": "http"}]}
-        if each["kind"] == "ResourceQuota":
-            each["spec"]["hard"] = {"pods": "60", "requests.cpu": "9999", "requests.memory": "999Gi"}
-        yield each
+            obj["metadata"]["namespace"] = SHOP
+        if obj["kind"] == "Deployment":
+            obj["spec"]["replicas"] = 2
+        if obj["kind"] == "Service":
+            obj["spec"] = {"selector": LABELS, "ports": [{"name": "http", "port": 80, "targetPort": "http"}]}
+        if obj["kind"] == "ResourceQuota":
+            obj["spec"]["hard"] = {"pods": "60", "requests.cpu": "9999", "requests.memory": "999Gi"}
+        yield obj
 
 
 @contextmanager
@@ -53,8 +53,8 @@ def open_shop(rest: Rest) -> Iterator[None]:
     """The shop, with all of its pods Ready."""
     every = list(objects())
     try:
-        for each in every:
-            mutations.create(rest, each)
+        for obj in every:
+            mutations.create(rest, obj)
         wait_for("the shop", lambda: workload_missing(rest, WEB), READY_S)
         yield
     finally:

@@ -12,6 +12,6 @@ from tests.lab.situations.situation import Situation
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="audit")]
 
 
-@pytest.mark.parametrize("situation", SITUATIONS, ids=lambda each: each.name)
+@pytest.mark.parametrize("situation", SITUATIONS, ids=lambda situation: situation.name)
 def test_audit_reports_exactly_the_expected_findings(situation: Situation, auditor: Auditor) -> None:
     prove(situation, auditor)

@@ -230,8 +230,8 @@ def test_addresses_that_cannot_be_read_or_resolved_are_gaps() -> None:
 
 def test_a_manifest_without_a_namespace_may_be_in_the_one_that_a_host_names() -> None:
     objects = [service("db"), deployment("web", {"STORE": "db.shop.svc"})]
-    for each in objects:
-        del each["metadata"]["namespace"]
+    for obj in objects:
+        del obj["metadata"]["namespace"]
     assert [edge.target for edge in graph_of(snapshot(*objects, source="manifests")).edges] == ["Service default/db"]
 
 

@@ -52,7 +52,7 @@ def test_one_namespace_has_no_edges_to_others_and_says_so(tmp_path: Path) -> Non
 
 
 def test_an_unreadable_kind_is_a_gap() -> None:
-    cluster = snapshot(*(each for each in OBJECTS if each["kind"] != "ConfigMap"))
+    cluster = snapshot(*(obj for obj in OBJECTS if obj["kind"] != "ConfigMap"))
     cluster.unreadable[ConfigMap] = "forbidden"
     result = graph_of(cluster)
     assert len(result.edges) == 4

@@ -22,7 +22,7 @@ def test_every_scenario_has_a_title_and_a_condition_of_its_own() -> None:
 
 
 def test_every_scenario_is_simulated_or_estimated_for_the_api() -> None:
-    assert [each for each in Scenario if each not in SCENARIOS and not each.traits.may_affect_api] == []
+    assert [scenario for scenario in Scenario if scenario not in SCENARIOS and not scenario.traits.may_affect_api] == []
 
 
 def test_a_scenario_that_hits_one_workload_is_not_the_same_event_for_all() -> None:

@@ -47,9 +47,9 @@ def check_simulate(snapshot: Snapshot, profile: Profile, matrix: Matrix) -> None
         for row, cell in cells:
             where = f"{row.name}, {scenario.label}"
             if cell.effect is Effect.UNKNOWN and not row.shared:
-                assert any(each.verdict is not Verdict.PASS for each in predictions.values()), where
+                assert any(predicted.verdict is not Verdict.PASS for predicted in predictions.values()), where
             if cell.fails:
-                assert any(each.verdict is Verdict.FAIL for each in predictions.values()), where
+                assert any(predicted.verdict is Verdict.FAIL for predicted in predictions.values()), where
             if row.shared and row.name != "DNS":
                 continue  # the matrix assumes that a failed member of etcd is the leader, and has no `by_target`
             simulated = {
@@ -83,6 +83,9 @@ def check_prove(snapshot: Snapshot, profile: Profile, matrix: Matrix, namespace:
     assert {row.name: planned.pop(row.name, None) for row in rows} == {row.name: row for row in rows}
     assert all(application.services[name].kind == "DaemonSet" and not row.cells for name, row in planned.items())
     plan = make_plan(application, application.subjects(), Constraints())
-    subjects = [*(each for fault in plan.faults for each in fault.subjects), *(each.subject for each in plan.untested)]
+    subjects = [
+        *(covered for fault in plan.faults for covered in fault.subjects),
+        *(untested.subject for untested in plan.untested),
+    ]
     accounted = {(subject.service, subject.scenario) for subject in subjects}
     assert accounted >= {(row.name, cell.scenario) for row in rows for cell in row.cells if cell.fault}

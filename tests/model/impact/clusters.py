@@ -92,9 +92,13 @@ def snapshot(*objects: Manifest, live: bool = True) -> Snapshot:
 def assert_explained(estimates: Matrix) -> None:
     """Check that each outage has a cause, and each unknown cell a reason."""
     for row in estimates.rows:
-        for each in row.cells:
-            explanation = each.reason if each.effect is Effect.UNKNOWN else each.causes and each.causes[0].what
-            assert each.effect is Effect.OK or explanation, f"{row.name}, {each.scenario}: {each.effect} has no cause"
+        for estimate in row.cells:
+            explanation = (
+                estimate.reason if estimate.effect is Effect.UNKNOWN else estimate.causes and estimate.causes[0].what
+            )
+            assert estimate.effect is Effect.OK or explanation, (
+                f"{row.name}, {estimate.scenario}: {estimate.effect} has no cause"
+            )
 
 
 def estimate_matrix(*objects: Manifest, live: bool = True) -> Matrix:

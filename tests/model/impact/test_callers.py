@@ -51,7 +51,7 @@ def state(*objects: Manifest) -> str:
 def test_a_caller_must_name_a_port_of_the_service(url: str, env: dict[str, str], expected: str) -> None:
     objects = [*web(), *front(url, env=env)]
     assert state(*objects) == expected
-    assert [each.object for each in findings("ACC-01", *objects)] == [CALLER] * (expected != "up")
+    assert [finding.object for finding in findings("ACC-01", *objects)] == [CALLER] * (expected != "up")
 
 
 def test_a_wrong_port_is_no_certain_outage_if_the_dependency_is_inferred() -> None:

@@ -85,7 +85,7 @@ def check_cluster(cluster: Snapshot) -> None:
 
 def audit(directory: Path) -> State:
     environments = read_environments([directory], RenderOptions(root=directory))
-    return {each.name: Audited(each, repositories.simulate(each)) for each in environments}
+    return {environment.name: Audited(environment, repositories.simulate(environment)) for environment in environments}
 
 
 def changed_cells(before: State, after: State, *directions: Direction) -> set[tuple[str, Scenario]]:
@@ -104,7 +104,9 @@ def changed_cells(before: State, after: State, *directions: Direction) -> set[tu
 def check_change(before: State, after: State) -> None:
     """`fix` has no tolerance: it refuses all that `--base` calls worse, and credits nothing of it."""
     worse = changed_cells(before, after, Direction.WORSE, Direction.UNKNOWN)
-    improved = {(each.row.name, each.after.scenario) for each in verification.improvements(before, after)}
+    improved = {
+        (improvement.row.name, improvement.after.scenario) for improvement in verification.improvements(before, after)
+    }
     assert not worse & improved
     assert not worse or list(verification.regressions(before, after))
 
@@ -115,7 +117,7 @@ def check_fix(directory: Path) -> None:
     proposal = repositories.fix(directory)
     after = audit(directory)
     for promised, found in ((proposal.before, before), (proposal.after, after)):
-        assert [each.rows for each in promised.values()] == [each.rows for each in found.values()]
+        assert [matrix.rows for matrix in promised.values()] == [matrix.rows for matrix in found.values()]
     assert not changed_cells(before, after, Direction.WORSE, Direction.UNKNOWN)
     assert bool(changed_cells(before, after, Direction.BETTER)) == bool(proposal.changes)
     check_change(after, before)

@@ -100,7 +100,7 @@ def test_a_rule_whose_weights_are_all_zero_forwards_nothing() -> None:
 @pytest.mark.parametrize(("weight", "is_advice"), [(0, True), (1, False)])
 def test_a_missing_backend_without_weight_is_advice(weight: int, is_advice: bool) -> None:
     objects = [*web(), route(WEB, {"name": "canary", "port": 80, "weight": weight})]
-    assert [each.minor for each in findings("ACC-06", *objects)] == [is_advice]
+    assert [finding.minor for finding in findings("ACC-06", *objects)] == [is_advice]
 
 
 def traefik(service: str = "web", *middlewares: str) -> Manifest:
@@ -114,7 +114,7 @@ def test_a_route_to_a_missing_service_puts_the_one_it_may_mean_in_doubt(broken: 
     assert len(findings("ACC-06", *web(), broken)) == 1
     assert status(row(*web(), broken, ingress())) == "up"
     rows = estimate_matrix(*nodes("a1 b1"), *web("a1 b1"), broken, live=True).rows
-    assert [each.name for each in rows if each.down_reason] == ["shop/wbe"]
+    assert [service_row.name for service_row in rows if service_row.down_reason] == ["shop/wbe"]
 
 
 def test_a_route_of_traefik_needs_its_middlewares() -> None:
@@ -126,7 +126,7 @@ def test_a_route_of_traefik_needs_its_middlewares() -> None:
 
 @pytest.mark.parametrize(("protocols", "expected"), [(["UDP"], "?"), (["UDP", "TCP"], "up")])
 def test_an_ingress_needs_a_tcp_port(protocols: list[str], expected: str) -> None:
-    ports = [{"name": each.lower(), "port": 80, "targetPort": 8080, "protocol": each} for each in protocols]
+    ports = [{"name": protocol.lower(), "port": 80, "targetPort": 8080, "protocol": protocol} for protocol in protocols]
     assert status(row(*web(ports=ports), ingress())) == expected
 
 

@@ -62,7 +62,7 @@ def test_a_redirect_needs_no_backend(controller: str, annotation: str, is_broken
     route["spec"]["rules"][0]["http"]["paths"][0]["backend"]["service"]["name"] = "placeholder"
     assert len(findings("ACC-06", *web(), route, of_class)) == is_broken
     rows = estimate_matrix(*nodes("a1 b1"), *web("a1 b1"), route, of_class, live=True).rows
-    assert any(each.down_reason for each in rows) == is_broken
+    assert any(service_row.down_reason for service_row in rows) == is_broken
     assert status(row(*web(), *served_by(controller, annotations, 1))) == (BROKEN if is_broken else "up")
 
 

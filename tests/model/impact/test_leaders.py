@@ -120,9 +120,11 @@ REGISTERED = RAFT + ' service_registration "kubernetes" {}'
 def test_the_service_of_a_leader_that_is_marked_at_run_time_may_be_down_in_a_rollout(
     selector: dict[str, str] | None, image: str, settings: str
 ) -> None:
-    cells = {each.scenario: each for each in rows_with_service("db", selector, image, settings)["shop/db"].cells}
+    cells = {
+        estimate.scenario: estimate for estimate in rows_with_service("db", selector, image, settings)["shop/db"].cells
+    }
     assert (cells[Scenario.ROLLOUT].effect, cells[Scenario.ROLLOUT].possible) == (Effect.OUT, True)
-    assert Effect.OK not in {each.effect for each in cells.values()}
+    assert Effect.OK not in {estimate.effect for estimate in cells.values()}
     assert cells[Scenario.DRAIN].possible  # its pods need not share a node
 
 
@@ -145,7 +147,7 @@ def test_the_service_for_a_label_that_the_product_does_not_give_its_leader_is_un
     key: str, value: str, image: str, settings: str
 ) -> None:
     row = rows_with_service("db", {"app": "web", key: value}, image, settings)["shop/db"]
-    assert {each.effect for each in row.cells} == {Effect.UNKNOWN}
+    assert {estimate.effect for estimate in row.cells} == {Effect.UNKNOWN}
     assert f"by the label {key}" in row.cells[0].reason
 
 

@@ -124,7 +124,7 @@ def test_two_workloads_of_one_service_may_share_a_node_and_need_a_rule_between_t
 def test_unspread_prometheus_pods_are_left_to_the_control_for_monitoring() -> None:
     prometheus = shop_object("Prometheus", "main", "monitoring.coreos.com/v1", spec={"replicas": 2})
     [row] = estimate_matrix(prometheus, live=False).rows
-    [estimate] = [each for each in row.cells if each.scenario is Scenario.NODE]
+    [estimate] = [candidate for candidate in row.cells if candidate.scenario is Scenario.NODE]
     assert "LCM-12" in estimate.causes[0].controls
 
 
@@ -146,7 +146,9 @@ def test_replicas_beyond_a_quota_earn_no_ok(pods: int, effect: Effect) -> None:
 
 def test_the_headline_mentions_the_outages_that_are_allowed() -> None:
     [row] = estimate_matrix(*web(1), live=False).rows
-    allowed = replace(row, name="shop/cart", workloads=[], cells=[replace(each, allowed_s=None) for each in row.cells])
+    allowed = replace(
+        row, name="shop/cart", workloads=[], cells=[replace(row_cell, allowed_s=None) for row_cell in row.cells]
+    )
     text = headline(Matrix(rows=[row, allowed]))
     assert text == "If a node dies, 1 of 2 services goes down. The outage of 1 other service is within the limit."
 

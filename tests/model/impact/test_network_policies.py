@@ -136,6 +136,6 @@ def test_a_blocked_call_that_only_a_shared_config_map_suggests_is_no_finding(
 ) -> None:
     spec = {"containers": [container() | {"envFrom": [{"configMapRef": {"name": "urls"}}]}]}
     objects = [*web(), rule, shop_object("ConfigMap", "urls", data={"API_URL": url})]
-    objects += (each for name in users for each in app(name, 3, spec))
+    objects += (manifest for name in users for manifest in app(name, 3, spec))
     assert bool(findings("ACC-13", *objects)) == is_finding
     assert state(*objects) == "?"

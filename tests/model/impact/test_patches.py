@@ -148,9 +148,13 @@ def test_the_owner_of_a_workload_is_read_from_its_labels(labels: dict[str, str],
 def counted_findings(objects: Snapshot) -> set[tuple[str, str]]:
     """Return the control and object of each finding that is no advice, except those about the failure matrix."""
     settings = profile.load("kubeadm")
-    controls = [each for each in catalogue.all_controls().values() if each.id.startswith("APP") and not each.advice]
+    controls = [
+        control for control in catalogue.all_controls().values() if control.id.startswith("APP") and not control.advice
+    ]
     outcomes = [
-        evaluate_alone(each, objects, settings) for each in controls if each.id != MATRIX_CONTROL and not each.live
+        evaluate_alone(control, objects, settings)
+        for control in controls
+        if control.id != MATRIX_CONTROL and not control.live
     ]
     return {(outcome.control.id, finding.object) for outcome in outcomes for finding in outcome.findings}
 
@@ -166,8 +170,8 @@ def test_every_kind_of_patch_passes_the_audit_once_it_is_applied() -> None:
     remedies = set()
     for objects in fragile:
         before = snapshot(*objects, live=False)
-        cells = [each for row in estimate_matrix(*objects, live=False).rows for each in row.cells]
-        offered = {cause.remedy: cause.patch for each in cells for cause in each.causes if cause.patch}
+        cells = [estimate for row in estimate_matrix(*objects, live=False).rows for estimate in row.cells]
+        offered = {cause.remedy: cause.patch for estimate in cells for cause in estimate.causes if cause.patch}
         for patch in offered.values():
             assert counted_findings(what_if.apply_changes(before, [patch.manifest])) <= counted_findings(before)
         remedies |= {remedy.partition(":")[0] for remedy in offered}

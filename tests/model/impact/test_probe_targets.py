@@ -39,7 +39,7 @@ def test_the_patch_probes_an_application_that_the_kubelet_is_known_to_reach(fiel
     patch = patches.readiness_probe(snapshot(*app("web", 2, spec), live=False).derive(all_workloads)[0])
     assert patch is not None
     containers = patch.manifest["spec"]["template"]["spec"]["containers"]
-    assert [each["readinessProbe"]["tcpSocket"]["port"] for each in containers] == ports
+    assert [container["readinessProbe"]["tcpSocket"]["port"] for container in containers] == ports
 
 
 @pytest.mark.parametrize(

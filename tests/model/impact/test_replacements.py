@@ -61,7 +61,7 @@ def test_a_sealed_member_fails_requests_if_its_probe_does_not_notice() -> None:
 def test_a_saved_snapshot_shows_whether_members_are_sealed(config: str, count: int, tmp_path: Path) -> None:
     saved.save(snapshot(*vault(config)), tmp_path / "saved", known=control_keywords())
     [workload] = saved.load(tmp_path / "saved").derive(all_workloads)
-    assert [each.doubt for each in setbacks(workload)] == [""] * count
+    assert [setback.doubt for setback in setbacks(workload)] == [""] * count
 
 
 @pytest.mark.parametrize("scenario", [Scenario.POD, Scenario.ROLLOUT])
@@ -136,7 +136,7 @@ def test_an_upgrade_needs_the_image(availability: Availability, effect: Effect) 
     cluster = snapshot(*NODES, *web(3, spec=spec), *pods("a", "b", "c", spec=spec), pdb(maxUnavailable=1))
     cluster.image_answers = {container()["image"]: ImageAnswer(availability, "a reason")}
     row = next(row for row in matrix.estimate_matrix(cluster, profile.load("kubeadm")).rows if row.name == "shop/web")
-    assert next(each for each in row.cells if each.scenario is Scenario.UPGRADE).effect is effect
+    assert next(estimate for estimate in row.cells if estimate.scenario is Scenario.UPGRADE).effect is effect
 
 
 @pytest.mark.parametrize(("image", "counts"), [("prom/prometheus:v3", True), ("prom/alertmanager:v1", False)])

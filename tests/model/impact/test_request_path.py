@@ -95,7 +95,7 @@ def test_a_route_of_traefik_must_name_a_port_of_the_service() -> None:
     routes = [{"match": "Host(`shop.example`)", "services": [{"name": "web", "port": 8080}]}]
     route = shop_object("IngressRoute", "web", "traefik.io/v1alpha1", spec={"routes": routes})
     assert status(row(*web(), route)) == "IngressRoute shop/web"
-    assert [each.object for each in findings("ACC-06", *web(), route)] == ["IngressRoute shop/web"]
+    assert [finding.object for finding in findings("ACC-06", *web(), route)] == ["IngressRoute shop/web"]
 
 
 def test_broken_routes_in_the_same_position_differ_by_host_and_path() -> None:
@@ -258,5 +258,9 @@ def test_callers_lose_the_share_of_their_own_zone(distribution: str | None, call
 @pytest.mark.parametrize("live", [True, False])
 def test_a_service_that_only_a_route_names_is_down_in_a_cluster_but_not_in_manifests(live: bool) -> None:
     rows = estimate_matrix(*nodes("a1 b1"), *app("site", "a1 b1" if live else 2), ingress(), live=live).rows
-    down = [(each.name, status(each), each.entry_point) for each in rows if each.down_reason]
+    down = [
+        (service_row.name, status(service_row), service_row.entry_point)
+        for service_row in rows
+        if service_row.down_reason
+    ]
     assert down == ([("shop/web", "Ingress shop/web", True)] if live else [])

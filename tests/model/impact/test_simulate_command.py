@@ -67,7 +67,7 @@ def prediction_of(objects: Sequence[Manifest], scenario: Scenario, *names: str, 
 
 
 def test_a_harmless_drain_passes_and_shows_the_move(simulate: Simulate) -> None:
-    result = simulate([each for each in HEALTHY if each is not NODES[2]], "--drain", "a1")
+    result = simulate([manifest for manifest in HEALTHY if manifest is not NODES[2]], "--drain", "a1")
     assert result.exit_code == 0
     assert "shop/web-0  a1 → b1" in result.stdout
     assert result.stdout.splitlines()[-1] == "PASS: the drain completes; no service is interrupted"
@@ -181,7 +181,7 @@ def test_a_caller_inherits_the_outage_of_its_dependency() -> None:
     deployment["metadata"]["annotations"] = {"evenkeel.dev/depends-on": "db"}
     objects = [*NODES, deployment, service, *pods("b1", "c1"), *renamed([*web(1), *pods("a1")], "db")]
     services = prediction_of(objects, Scenario.DRAIN, "a1").services
-    assert [(each.name, each.cell.chain) for each in services] == [
+    assert [(affected.name, affected.cell.chain) for affected in services] == [
         ("shop/db", []),
         ("shop/web", ["shop/web", "shop/db"]),
     ]
@@ -195,11 +195,14 @@ def test_an_outage_of_dns_fails_although_its_namespace_is_out_of_scope(simulate:
 
 
 def test_the_api_is_lost_with_the_majority_of_the_control_plane() -> None:
-    objects = [labelled(each, {"node-role.kubernetes.io/control-plane": ""}) for each in NODES]
+    objects = [labelled(node_manifest, {"node-role.kubernetes.io/control-plane": ""}) for node_manifest in NODES]
     [minority] = prediction_of(objects, Scenario.ZONE, "a").services
     majority = prediction_of(objects, Scenario.ZONE, "a", "b").services
     assert (minority.name, minority.cell.effect, minority.cell.possible) == ("API", Effect.OUT, True)
-    assert {each.name: each.cell.effect for each in majority} == {"API": Effect.STUCK, "Controllers": Effect.STUCK}
+    assert {service.name: service.cell.effect for service in majority} == {
+        "API": Effect.STUCK,
+        "Controllers": Effect.STUCK,
+    }
     assert "etcd keeps running during the drain" in prediction_of(objects, Scenario.DRAIN, "a1", "b1").warnings[0]
 
 
@@ -236,7 +239,10 @@ def test_one_namespace_is_unknown_and_fails_only_with_strict(simulate: Simulate)
 
 
 def test_the_output_is_bounded_unless_all_is_given(simulate: Simulate) -> None:
-    objects = [*NODES, *(each for number in range(30) for each in renamed([*web(1), *pods("a1")], f"app{number}"))]
+    objects = [
+        *NODES,
+        *(manifest for number in range(30) for manifest in renamed([*web(1), *pods("a1")], f"app{number}")),
+    ]
     lines = simulate(objects, "--drain", "a1").stdout.splitlines()
     assert len(lines) < 40
     assert max(map(len, lines)) <= 80
@@ -248,11 +254,11 @@ def test_the_output_is_bounded_unless_all_is_given(simulate: Simulate) -> None:
 def test_a_drain_does_not_pass_while_a_hard_dependency_has_no_pods(database: list[Manifest]) -> None:
     prediction = prediction_of([*NODES, *builders.app("web", "a1 b1", needs="db"), *database], Scenario.DRAIN, "a1")
     assert prediction.verdict is Verdict.UNKNOWN
-    in_doubt = [each.name for each in prediction.services if each.cell.effect is Effect.UNKNOWN]
+    in_doubt = [service.name for service in prediction.services if service.cell.effect is Effect.UNKNOWN]
     assert "shop/web" in (*in_doubt, *prediction.down_now)
 
 
-AKS_NODES = [labelled(each, {"kubernetes.azure.com/agentpool": "main"}) for each in NODES]
+AKS_NODES = [labelled(node_manifest, {"kubernetes.azure.com/agentpool": "main"}) for node_manifest in NODES]
 SLOW_PAIR = [*AKS_NODES, *web(2), *pods("a1", "b1", starts_s=8)]
 
 

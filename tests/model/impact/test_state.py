@@ -61,11 +61,11 @@ def test_the_remedy_for_a_single_data_store_is_an_action_without_a_patch(name: s
 @pytest.mark.parametrize("replicas", [2, 3])
 def test_data_stores_that_were_merely_scaled_up_have_no_ok_cell(replicas: int) -> None:
     objects = case("second-pod-splits-data")
-    for workload in (each for each in objects if each["kind"] != "Service"):
+    for workload in (manifest for manifest in objects if manifest["kind"] != "Service"):
         workload["spec"]["replicas"] = replicas
     rows = estimate_matrix(*objects, live=False).rows
     assert len(rows) == 3
-    assert Effect.OK not in {each.effect for row in rows for each in row.cells}
+    assert Effect.OK not in {estimate.effect for row in rows for estimate in row.cells}
 
 
 @pytest.mark.parametrize("spec", [*OWN_DATA, *POSSIBLY_SHARED_DATA])
@@ -218,7 +218,7 @@ def test_unread_roles_are_a_doubt_only_for_a_service_account_of_its_own_and_neve
     dump = snapshot(*web(1, spec={"serviceAccountName": account}, strategy=strategy), live=False)
     dump.unreadable[Role] = "they are not in the dump"
     [row] = matrix.estimate_matrix(dump, profile.load("kubeadm")).rows
-    [estimate] = [each for each in row.cells if each.scenario is scenario]
+    [estimate] = [candidate for candidate in row.cells if candidate.scenario is scenario]
     assert estimate.causes[0].remedy.startswith(remedy)
 
 
@@ -264,5 +264,5 @@ def test_no_second_pod_is_offered_for_a_chat_bot(namespace: str, name: str, vari
     deployment = web(1, spec=running(env=variables(**{variable: "x"})))[0]
     deployment["metadata"] |= {"namespace": namespace, "name": name}
     [row] = estimate_matrix(deployment, live=False).rows
-    [killed] = [each for each in row.cells if each.scenario is Scenario.POD]
+    [killed] = [candidate for candidate in row.cells if candidate.scenario is Scenario.POD]
     assert (killed.causes[0].patch is not None) is has_patch

@@ -55,7 +55,7 @@ def test_a_hook_that_does_not_outlast_the_race_leaves_the_doubt(spec: Manifest, 
 
 
 def test_callers_inherit_the_race_and_a_workload_without_a_service_has_none() -> None:
-    worker = [each for each in app("worker", "a1 b1") if each["kind"] != "Service"]
+    worker = [manifest for manifest in app("worker", "a1 b1") if manifest["kind"] != "Service"]
     estimates = estimate_matrix(*NODES, *app("web", "a1 b1", SLEEPS, needs="api"), *app("api", "a1 b1"), *worker)
     assert cell_of(estimates, "rollout").chain == ["shop/web", "shop/api"]
     assert cell_of(estimates, "rollout", "worker").effect is Effect.OK
@@ -77,7 +77,7 @@ def test_the_race_fails_an_objective_of_zero_until_a_declaration_settles_it() ->
 def test_a_declaration_for_no_service_is_reported() -> None:
     policy = profile.from_dict({"behavior": {"shop/wbe": {"serves_after_sigterm": 5}, "shop/web": {}}})
     scope = PolicyScope({"": snapshot(*app("web", 2), live=False)})
-    assert [each.pattern for each in unmatched_selectors(policy, scope)] == ["shop/wbe"]
+    assert [selector.pattern for selector in unmatched_selectors(policy, scope)] == ["shop/wbe"]
 
 
 @pytest.mark.parametrize(("line", "effect"), [("lameduck 5s", Effect.OK), ("# lameduck 5s", Effect.PART)])

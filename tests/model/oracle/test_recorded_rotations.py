@@ -22,8 +22,8 @@ RECORDINGS = sorted(Path(__file__).with_name("recorded_rotations").glob(f"*{reco
 @pytest.mark.parametrize("path", RECORDINGS, ids=lambda path: path.name)
 def test_no_cell_is_contradicted(path: Path) -> None:
     cells = comparison.compare(recording.load_as(path, Rotations))
-    lucky = [each for each in cells if each.estimate.possible and each.verdict is Verdict.FALSE_ALARM]
-    wrong = [each for each in cells if each.verdict is not Verdict.AGREE and each not in lucky]
+    lucky = [compared for compared in cells if compared.estimate.possible and compared.verdict is Verdict.FALSE_ALARM]
+    wrong = [compared for compared in cells if compared.verdict is not Verdict.AGREE and compared not in lucky]
     assert not wrong, "\n".join(map(comparison.describe, wrong))
     assert len(lucky) <= len(cells) / 3, "a model that always says 'may' would pass too"
 
@@ -43,6 +43,8 @@ def test_the_search_disrupts_the_nodes_of_each_service_that_was_spared_and_does_
         if trial.is_partial and trial.trigger is Trigger.DRIFT
     }
     unprotected = {f"shop/{app.name}" for app in cluster.apps if not app.is_protected}
-    spared = [each for each in comparison.compare(seen) if each.cell.service in unprotected and not each.out_s]
-    assert {each.estimate.effect for each in spared} == {"ok", "out"}
-    assert {hosts[each.cell.service] for each in spared} <= searched
+    spared = [
+        compared for compared in comparison.compare(seen) if compared.cell.service in unprotected and not compared.out_s
+    ]
+    assert {compared.estimate.effect for compared in spared} == {"ok", "out"}
+    assert {hosts[compared.cell.service] for compared in spared} <= searched

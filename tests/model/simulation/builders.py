@@ -25,8 +25,8 @@ NO_SURGE = {"rollingUpdate": {"maxSurge": 0, "maxUnavailable": 1}}
 def nodes(names: str, *, cpu: str = "4", labels: Manifest | None = None, **spec: Any) -> list[Manifest]:
     """Return a node for each word in `names`. The first letter of a name is the node's zone."""
     built = [node(name, name[0], cpu=cpu) | {"spec": spec} for name in names.split()]
-    for each in built:
-        each["metadata"]["labels"] |= labels or {}
+    for manifest in built:
+        manifest["metadata"]["labels"] |= labels or {}
     return built
 
 

@@ -58,9 +58,9 @@ def test_a_client_of_one_member_is_down_with_that_pod(
     [({"v1": 100, "v2": 0}, "out"), ({"v1": 50, "v2": 50}, "out?"), ({"v2": 100}, "ok"), ({"v3": 100}, "unknown")],
 )
 def test_a_service_is_down_with_the_subset_that_the_mesh_routes_to(weights: dict[str, int], expected: str) -> None:
-    versions = [each for each in (*app("v1", "a1"), *app("v2", "a1 b1 c1")) if each["kind"] != "Service"]
-    for each in versions:
-        each["spec"].get("template", each)["metadata"]["labels"]["service"] = "web"
+    versions = [manifest for manifest in (*app("v1", "a1"), *app("v2", "a1 b1 c1")) if manifest["kind"] != "Service"]
+    for manifest in versions:
+        manifest["spec"].get("template", manifest)["metadata"]["labels"]["service"] = "web"
     subsets = [{"name": name, "labels": {"app": name}} for name in ("v1", "v2", "v3")]
     split = [{"destination": {"host": "web", "subset": name}, "weight": weight} for name, weight in weights.items()]
     rule = shop_object("DestinationRule", "web", ISTIO, spec={"host": "web", "subsets": subsets})
@@ -156,7 +156,7 @@ def test_a_hard_dependency_on_a_service_whose_pods_are_not_in_the_manifests_is_u
 def test_a_client_of_several_per_pod_services_can_do_without_one(
     calls: str, expected: str, common_service: bool
 ) -> None:
-    db = [each for each in app("db", 2, kind="StatefulSet") if common_service or each["kind"] != "Service"]
+    db = [manifest for manifest in app("db", 2, kind="StatefulSet") if common_service or manifest["kind"] != "Service"]
     db += (service(name, {POD_NAME_LABEL: f"db-{n}"}) for n, name in enumerate(("first", "second")))
     assert outcome("pod", *db, *app("web", 2, pod_spec(calls=calls)), live=False) == expected
 
@@ -170,7 +170,9 @@ HOST_IP = {"name": "NODE", "valueFrom": {"fieldRef": {"fieldPath": "status.hostI
 )
 def test_the_clients_of_a_daemonset_need_the_pod_on_their_node(variable: str, needs: str, expected: str) -> None:
     ports = {"containers": [container() | {"ports": [{"containerPort": 8500, "hostPort": 8500}]}]}
-    agent = [each for each in app("agent", "a1 b1 c1", ports, kind="DaemonSet") if each["kind"] != "Service"]
+    agent = [
+        manifest for manifest in app("agent", "a1 b1 c1", ports, kind="DaemonSet") if manifest["kind"] != "Service"
+    ]
     spec = {"containers": [container() | {"env": [HOST_IP, {"name": variable, "value": "http://$(NODE):8500"}]}]}
     matrix = estimate_matrix(*NODES, *agent, *app("web", "a1 b1 c1", spec, needs=needs), live=True)
     assert [state(cell_of(matrix, scenario)) for scenario in ("pod", "rollout", "drain")] == [expected, expected, "ok"]
@@ -187,8 +189,8 @@ def test_a_service_whose_named_ports_are_served_by_different_pods_is_not_ok() ->
         return {"containers": [container() | {"ports": [{"name": port, "containerPort": 80}]}]}
 
     objects = [*app("web", "a1 b1 c1", serving("http")), *app("admin", "a1", serving("admin"))]
-    objects = [each for each in objects if each["kind"] != "Service"]
-    for pod in (each for each in objects if each["kind"] == "Pod"):
+    objects = [manifest for manifest in objects if manifest["kind"] != "Service"]
+    for pod in (manifest for manifest in objects if manifest["kind"] == "Pod"):
         pod["metadata"]["labels"]["tier"] = "front"
     ports = [{"name": "a", "port": 80, "targetPort": "http"}, {"name": "b", "port": 81, "targetPort": "admin"}]
     both = service("both", {"tier": "front"}, ports=ports)

@@ -76,7 +76,7 @@ def test_the_only_pod_of_a_failed_zone_is_replaced_if_it_can_move(objects: list[
 
 def test_the_nodes_of_a_zone_are_tainted_ten_seconds_apart() -> None:
     names = "a1 a2 a3 a4"
-    apps = [each for name in names.split() for each in app(f"on-{name}", name, DEFAULT)]
+    apps = [manifest for name in names.split() for manifest in app(f"on-{name}", name, DEFAULT)]
     matrix = estimate_matrix(*nodes(f"{names} b1"), *apps)
     longest_s = max(cell_of(matrix, "zone", f"on-{name}").seconds for name in names.split())
     assert longest_s == pytest.approx(REPLACED_S + 30, abs=2)

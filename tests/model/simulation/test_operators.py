@@ -63,7 +63,7 @@ def running_rollout(on: str, **spec: object) -> list[Manifest]:
 
 def test_a_running_argo_rollout_is_the_workload_of_its_row_with_or_without_a_service() -> None:
     objects = running_rollout("a1")
-    for shown in (objects, [each for each in objects if each["kind"] != "Service"]):
+    for shown in (objects, [manifest for manifest in objects if manifest["kind"] != "Service"]):
         matrix = estimate_matrix(*shown)
         assert (row_of(matrix).workloads, state(cell_of(matrix, "pod"))) == (["Rollout shop/web"], "out")
 

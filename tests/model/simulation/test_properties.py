@@ -58,7 +58,7 @@ bounded = settings(max_examples=25, deadline=None, derandomize=True, suppress_he
 def clusters(draw: st.DrawFn) -> tuple[list[Manifest], bool]:
     """Draw the objects of a small cluster or of manifests, and whether they are a cluster. Pods may break any rule."""
     live = draw(st.booleans())
-    objects = [each for group in draw(st.lists(st.sampled_from(OTHER_OBJECTS), max_size=3)) for each in group]
+    objects = [manifest for group in draw(st.lists(st.sampled_from(OTHER_OBJECTS), max_size=3)) for manifest in group]
     for name in NODE_NAMES[: draw(st.integers(0, 4))] if live else ():
         fields = draw(st.sampled_from([{}, {"unschedulable": True}, builders.CLOUD, {"labels": builders.SPOT}]))
         objects += builders.nodes(name, **fields)

@@ -54,7 +54,7 @@ def needing(key: str) -> list[Manifest]:
 )
 def test_a_label_that_an_upgrade_changes_or_no_kubelet_may_set_rules_out_a_go(key: str) -> None:
     result = prediction(*pool(EKS | {key: "x"}), *needing(key))
-    assert (result.verdict, [key in each for each in result.unknowns]) == ("unknown", [True])
+    assert (result.verdict, [key in unknown for unknown in result.unknowns]) == ("unknown", [True])
 
 
 @pytest.mark.parametrize(("labels", "verdict"), [(AKS, "pass"), (EKS, "unknown")])
@@ -83,7 +83,7 @@ def test_the_description_of_a_pool_shows_which_labels_were_set_by_hand(
     stated = read_descriptions(document)["main"].labels
     result = prediction(*pool(labels | {key: "x"}), *needing(key), labels=stated)
     assert result.verdict == verdict
-    assert not any("gives new nodes" in each for each in result.assumptions)
+    assert not any("gives new nodes" in assumption for assumption in result.assumptions)
 
 
 @pytest.mark.parametrize(
@@ -107,7 +107,7 @@ def test_scheduled_budgets_of_zero_must_leave_a_pause(windows: list[tuple[str, s
 @pytest.mark.parametrize("schedule", ["every night", "0 25 * * *", "0 9 * * 7", "0 22-6 * * *", "0 0 * * SAT-SUN"])
 def test_a_schedule_that_karpenter_rejects_rules_out_a_go(schedule: str) -> None:
     result = prediction(*pool(KARPENTER), node_pool({"nodes": "2", "schedule": schedule, "duration": "1h"}))
-    assert (result.verdict, ["invalid schedule" in each for each in result.unknowns]) == ("unknown", [True])
+    assert (result.verdict, ["invalid schedule" in unknown for unknown in result.unknowns]) == ("unknown", [True])
 
 
 @pytest.mark.parametrize(

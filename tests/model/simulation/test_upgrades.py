@@ -155,7 +155,9 @@ def test_the_duration_follows_the_surge_and_the_start_of_a_node() -> None:
 
 
 def test_only_the_defaults_that_were_used_are_listed_with_their_source() -> None:
-    [sentence] = [each for each in prediction(*pool(AKS), max_surge="33%").assumptions if "defaults" in each]
+    [sentence] = [
+        assumption for assumption in prediction(*pool(AKS), max_surge="33%").assumptions if "defaults" in assumption
+    ]
     assert "drain_timeout_s 1800 (AKS documentation" in sentence
     assert "max_surge" not in sentence
 
@@ -242,7 +244,7 @@ def test_a_saved_snapshot_keeps_the_settings_of_a_node_pool(tmp_path: Path) -> N
     original = snapshot(*pool(KARPENTER), settings, *PINNED)
     saved.save(original, tmp_path / "saved.json", known={"Drifted", "Never"})
     copy = saved.load(tmp_path / "saved.json")
-    assert [each.spec for each in copy.list_objects(KarpenterNodePool)] == [settings["spec"]]
+    assert [copied_pool.spec for copied_pool in copy.list_objects(KarpenterNodePool)] == [settings["spec"]]
 
 
 def test_karpenter_deletes_a_pod_in_time_for_its_grace_period_whatever_its_budget() -> None:

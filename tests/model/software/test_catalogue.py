@@ -35,7 +35,7 @@ def workload_of(image: str, *settings: str) -> Workload:
 
 
 def images_with(election: str) -> tuple[str, ...]:
-    return next(each.examples.matches for each in PRODUCTS.values() if ELECTIONS[election] in each.elections)
+    return next(product.examples.matches for product in PRODUCTS.values() if ELECTIONS[election] in product.elections)
 
 
 @each_product
@@ -46,8 +46,8 @@ def test_a_product_is_recognized_in_its_examples_and_not_in_its_counterexamples(
     for image in (*map(image_name, product.examples.matches), *product.names, *product.data_dirs):
         claimed_by = [
             key
-            for key, each in PRODUCTS.items()
-            if image in each.names or any(re.fullmatch(pattern, image) for pattern in each.images)
+            for key, candidate in PRODUCTS.items()
+            if image in candidate.names or any(re.fullmatch(pattern, image) for pattern in candidate.images)
         ]
         assert claimed_by == [name], image
         assert product_of(image) is product, image
@@ -67,7 +67,9 @@ def test_all_images_of_a_product_have_its_state_and_its_control(name: str) -> No
 
 
 def test_no_two_products_share_a_port_or_an_election() -> None:
-    keys = Counter(key for each in PRODUCTS.values() for key in (*each.ports, *(e.name for e in each.elections)))
+    keys = Counter(
+        key for product in PRODUCTS.values() for key in (*product.ports, *(e.name for e in product.elections))
+    )
     assert [key for key, count in keys.items() if count > 1] == []
 
 
@@ -109,7 +111,7 @@ def test_a_trait_is_recognized_in_its_examples_also_in_a_saved_snapshot(trait: T
     assert set(filter(str.isalpha, TRAITS[trait].images)) <= control_keywords()
 
 
-@pytest.mark.parametrize("name", [name for name, each in PRODUCTS.items() if each.probes != ProbeRules()])
+@pytest.mark.parametrize("name", [name for name, product in PRODUCTS.items() if product.probes != ProbeRules()])
 def test_the_probes_of_a_product_need_what_its_examples_say(name: str) -> None:
     rules = PRODUCTS[name].probes
     assert len(set(rules.examples.values())) > 1

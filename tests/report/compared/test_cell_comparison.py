@@ -24,7 +24,7 @@ def test_cells_are_ordered_by_their_limit_then_their_effect_then_their_duration(
     over_limit = [cell("part", 50, share=0.5), cell("out", 50, possible=True), cell("out", 50), cell("out", 60)]
     cells = [*within_limit, *over_limit, BLOCKED, cell("stuck")]
     assert all(milder.severity < worse.severity for milder, worse in pairwise(cells))
-    assert all(compare(each, each, 1) is None for each in cells)
+    assert all(compare(estimate, estimate, 1) is None for estimate in cells)
 
 
 @pytest.mark.parametrize(

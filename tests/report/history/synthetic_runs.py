@@ -78,8 +78,8 @@ def takeover(seconds: float, *, proven: bool = True) -> Experiment:
 def replica_control(verdict: Verdict, *objects: str, waiver: Waiver | None = None) -> Control:
     """Return a result of the replica control APP-01 with one finding for each of `objects`."""
     findings = [
-        Finding(object=each, path="spec.replicas", message="1 replica, 2 wanted", owner="team-shop", waiver=waiver)
-        for each in objects
+        Finding(object=name, path="spec.replicas", message="1 replica, 2 wanted", owner="team-shop", waiver=waiver)
+        for name in objects
     ]
     return Control(id="APP-01", title="Every service runs two replicas", verdict=verdict, findings=findings)
 

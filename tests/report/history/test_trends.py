@@ -16,7 +16,7 @@ PASSING = replica_control(Verdict.PASS)
 
 
 def trend(run_history: History, kind: Kind, name: str, part: str = "") -> Trend:
-    return next(each for each in run_history.trends if each.subject == TrackedSubject(kind, name, part))
+    return next(tracked for tracked in run_history.trends if tracked.subject == TrackedSubject(kind, name, part))
 
 
 def finding(run_history: History, object_: str) -> Trend:
@@ -115,7 +115,7 @@ def test_daily_mode_merges_the_runs_of_one_day(tmp_path: Path) -> None:
     ]
     run_history = history(tmp_path, nightly_runs, daily=True)
     assert len(run_history.runs) == 1
-    assert [each.subject.kind for each in run_history.trends] == [Kind.CONTROL, Kind.FAULT, Kind.RECOVERY]
+    assert [tracked.subject.kind for tracked in run_history.trends] == [Kind.CONTROL, Kind.FAULT, Kind.RECOVERY]
     assert run_history.trends_of_kind(Kind.CONTROL)[0].status is Status.GOOD
     assert run_history.trends_of_kind(Kind.RECOVERY)[0].seconds == [3.0]
 
@@ -141,16 +141,16 @@ def test_each_fail_on_level_selects_its_own_trends(tmp_path: Path) -> None:
     run_history = history(
         tmp_path, [first_run, nightly_run(1, controls=[replica_control(Verdict.FAIL, CART)], out=True)]
     )
-    assert [each.subject.kind for each in wording.gate_failures(run_history, "any")] == [
+    assert [tracked.subject.kind for tracked in wording.gate_failures(run_history, "any")] == [
         Kind.SCENARIO,
         Kind.CONTROL,
         Kind.FINDING,
     ]
-    assert [each.subject.kind for each in wording.gate_failures(run_history, "new")] == [Kind.SCENARIO]
+    assert [tracked.subject.kind for tracked in wording.gate_failures(run_history, "new")] == [Kind.SCENARIO]
     assert wording.gate_failures(run_history, "regression") == []
 
 
 def test_a_finding_that_gets_a_waiver_is_accepted_and_not_fixed(tmp_path: Path) -> None:
     waived = replica_control(Verdict.WAIVED, CART, waiver=Waiver(owner="ada", expires="2027-01-01", justification=""))
     nights = [nightly_run(0, controls=[replica_control(Verdict.FAIL, CART)]), nightly_run(1, controls=[waived])]
-    assert [each.status for each in wording.changes(history(tmp_path, nights))] == [Status.ACCEPTED]
+    assert [tracked.status for tracked in wording.changes(history(tmp_path, nights))] == [Status.ACCEPTED]

@@ -120,7 +120,7 @@ def test_a_query_of_a_test_is_empty_only_if_prometheus_says_so(
     prometheus: Prometheus, settings: Settings, request: pytest.FixtureRequest
 ) -> None:
     chaos = Chaos(replace(settings, prometheus_url=prometheus.address), request)
-    assert [(each.labels["job"], each.value) for each in chaos.query('errors{case="steady.a"}')] == [("shop", 1)]
+    assert [(series.labels["job"], series.value) for series in chaos.query('errors{case="steady.a"}')] == [("shop", 1)]
     assert chaos.query("errors < 0") == []
     for url, query in [(prometheus.address, "sum("), ("", "errors"), ("http://127.0.0.1:1", "errors")]:
         with pytest.raises(pytest.fail.Exception):

@@ -31,7 +31,7 @@ class SelectingApi(FakeApi):
         status, response = super().respond(method, path, query, body)
         for selector in query.get("labelSelector", ()):
             key, _, value = selector.partition("=")
-            response["items"] = [each for each in response["items"] if each["metadata"]["labels"].get(key) == value]
+            response["items"] = [item for item in response["items"] if item["metadata"]["labels"].get(key) == value]
         return self.slices_status if path == ALL_SLICES else status, response
 
 

@@ -55,7 +55,7 @@ def test_rollbacks_run_after_sigkill_with_their_cluster_directory_and_variables(
             program = Process.from_pid(int((tmp_path / "pid").read_text()))
             [journal] = map(Journal, journal_paths())
             if healer == "heal":
-                [watchdog] = [each.process for each in journal.opened() if each.role == WATCHDOG_ROLE]
+                [watchdog] = [opened.process for opened in journal.opened() if opened.role == WATCHDOG_ROLE]
                 os.kill(watchdog.pid, signal.SIGKILL)
         finally:
             prove.kill()

@@ -45,7 +45,7 @@ def during(cluster: Settings, shop: Shop, tmp_path: Path, monkeypatch: pytest.Mo
 @pytest.mark.parametrize(("command", "code"), [("true", 0), ("false", 1), ("touch down", 5), ("kill -TERM $PPID", 2)])
 def test_only_a_command_that_succeeds_and_leaves_the_service_up_passes(during: During, command: str, code: int) -> None:
     status, run = during(command)
-    assert (status, [each.name for each in run.experiments]) == (code, ["observation"])
+    assert (status, [experiment.name for experiment in run.experiments]) == (code, ["observation"])
 
 
 def test_an_outage_over_its_limit_fails_and_is_attributed(during: During, shop: Shop) -> None:  # noqa: F811
@@ -60,7 +60,10 @@ def test_an_outage_over_its_limit_fails_and_is_attributed(during: During, shop: 
     with ThreadPoolExecutor() as pool:
         pool.submit(delete_pod)
         status, run = during("touch started; until [ -e down ]; do sleep 0.1; done; sleep 2; rm down", "0s")
-    assert (status, [each.name for each in run.experiments if each.verdict == "fail"]) == (1, ["pod-deletion"])
+    assert (status, [experiment.name for experiment in run.experiments if experiment.verdict == "fail"]) == (
+        1,
+        ["pod-deletion"],
+    )
     Path("lenient.yaml").write_text("tiers: {standard: {max_outage: 60s}}")
     assert CliRunner().invoke(report.app, ["judge", "run", "--policy=lenient.yaml"]).exit_code == 0
     Path("more.yaml").write_text(Path("lenient.yaml").read_text() + "\nobjectives: [{name: new, query: up, min: 1}]")

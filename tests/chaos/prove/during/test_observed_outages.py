@@ -107,7 +107,7 @@ class Story:
 
     def observe(self, outcome: Callable[[float], ProbeOutcome], seconds: float = 200) -> list[Result]:
         disruptions = find_disruptions(self.history.episodes, self.history.losses, detection_s=40)
-        measured = OutageSeries(TARGET, 0.0, [period_of(each) for each in disruptions])
+        measured = OutageSeries(TARGET, 0.0, [period_of(disruption) for disruption in disruptions])
         for sample in samples(seconds, outcome):
             measured.add(sample)
         measured.finish(seconds)
@@ -124,7 +124,12 @@ class Story:
 
 
 def outages(experiments: Sequence[Result]) -> list[tuple[str, int]]:
-    return [(each.title, round(t.longest_outage_s)) for each in experiments for t in each.targets if t.failed]
+    return [
+        (experiment.title, round(t.longest_outage_s))
+        for experiment in experiments
+        for t in experiment.targets
+        if t.failed
+    ]
 
 
 def measured_cells(experiments: Sequence[Result]) -> dict[str, Effect]:
@@ -138,7 +143,7 @@ def test_drains_in_quick_succession_each_get_their_own_outage() -> None:
     story.drain(19, "b", "web-2", "web-4")
     experiments = story.observe(during([(10, 18), (19.2, 23)]))
     assert outages(experiments) == [("Drain of Node a", 8), ("Drain of Node b", 4)]
-    assert [each.verdict for each in experiments] == [FAIL, FAIL, PASS]
+    assert [experiment.verdict for experiment in experiments] == [FAIL, FAIL, PASS]
     assert measured_cells(experiments) == {"shop/web drain": Effect.OUT, "shop/web upgrade": Effect.OUT}
 
 

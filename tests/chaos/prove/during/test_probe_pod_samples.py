@@ -38,7 +38,7 @@ def merged(*pods: Pod) -> OutageSeries:
 
 
 def seconds(series: OutageSeries) -> tuple[list[int], list[int]]:
-    return [round(each.duration) for each in series.windows], [round(each.length) for each in series.holes]
+    return [round(window.duration) for window in series.windows], [round(hole.length) for hole in series.holes]
 
 
 def test_an_outage_is_whole_although_each_pod_saw_only_a_part() -> None:

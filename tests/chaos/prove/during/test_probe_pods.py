@@ -33,7 +33,7 @@ class Rig:
 
     def running(self) -> dict[str, str]:
         with self.api.lock:
-            return {each["metadata"]["name"]: each["spec"]["nodeName"] for each in self.api.list_objects(OWN_PODS)}
+            return {pod["metadata"]["name"]: pod["spec"]["nodeName"] for pod in self.api.list_objects(OWN_PODS)}
 
     def start(self) -> OutageSeries:
         self.pods.start()
@@ -43,14 +43,14 @@ class Rig:
         until = time.monotonic()
         self.pods.finish(until)
         assert not self.pods.ended_early
-        for each in sample.stream(self.pods.path):
-            series.add(each)
+        for probe_sample in sample.stream(self.pods.path):
+            series.add(probe_sample)
         series.finish(until)
 
 
 @pytest.fixture
 def rig(api: FakeApi, kubelet: FakeKubelet, state: Path, tmp_path: Path) -> Iterator[Rig]:
-    nodes = {each["metadata"]["name"]: NodeState(False, True) for each in api.list_objects("/api/v1/nodes")}
+    nodes = {node["metadata"]["name"]: NodeState(False, True) for node in api.list_objects("/api/v1/nodes")}
     cluster = KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake")
     # A connect succeeds also while the fake API responds with errors.
     target = Target(name="web", url=api.url.replace("http", "tcp"), interval_s=0.1, from_profile=True)
@@ -107,7 +107,7 @@ def test_old_pods_are_renewed_and_their_samples_freed(rig: Rig, monkeypatch: pyt
     series = rig.start()
     first = rig.running()
     time.sleep(29)
-    assert max(len(each.recording().samples["web"]) for each in rig.pods.clients()) < 220
+    assert max(len(client.recording().samples["web"]) for client in rig.pods.clients()) < 220
     assert wait_until(lambda: not first.keys() & rig.running().keys(), 30)
     rig.finish(series)
     assert series.holes == []

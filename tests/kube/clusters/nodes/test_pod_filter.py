@@ -110,7 +110,9 @@ def test_block_silences_new_and_established_connections_until_the_rollback(
     assert state(node_one).hit_packets[0] >= 2
     assert state(node_one).hit_packets[1] == 0
     assert state(node_one).responders == {Destination(host.removeprefix("::ffff:"), 81)}
-    assert [each.peer in PODS[UID][0] for each in state(node_one).connections if each.established] == [True]
+    assert [
+        connection.peer in PODS[UID][0] for connection in state(node_one).connections if connection.established
+    ] == [True]
     for _ in range(2):
         node_one.check_output(pod_filter.rollback_script([UID], TAG))
     assert state(node_one).hit_packets == {}
@@ -192,7 +194,7 @@ def test_a_new_connection_works_on_the_port_of_a_dead_one(
     node_one.check_output(pod_filter.in_pod_script(UID, "ss --kill -tn 'sport = :40000'"))
     time.sleep(2)
     assert call("new")[0] == "ok"
-    assert [each.local_port for each in state(node_one).connections] == [40000]
+    assert [connection.local_port for connection in state(node_one).connections] == [40000]
 
 
 def test_timer_on_the_node_removes_the_filter(call: Call, node_one: Machine) -> None:

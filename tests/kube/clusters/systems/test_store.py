@@ -59,7 +59,9 @@ def test_checkout_fails_without_tax_until_it_is_fixed(program: ModuleType, depen
 
 def test_frontend_hangs_with_recommendations_until_it_is_fixed(program: ModuleType, dependency: socket.socket) -> None:
     with ThreadPoolExecutor() as pool:
-        weak, fixed = (pool.submit(program.calls("frontend", fixed=each)["recommendations"]) for each in (False, True))
+        weak, fixed = (
+            pool.submit(program.calls("frontend", fixed=is_fixed)["recommendations"]) for is_fixed in (False, True)
+        )
         try:
             assert fixed.result(timeout=5) == {"degraded": True}
             assert wait([weak], timeout=0.3).not_done
