@@ -91,7 +91,7 @@ def settings(api: FakeApi, state: Path, quick: Path, tmp_path: Path) -> Iterator
 
 
 @pytest.fixture(autouse=True)
-def _saved_histories_give_the_live_result(monkeypatch: pytest.MonkeyPatch) -> None:
+def saved_histories_give_the_live_result(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make each experiment of these tests also a test of the file format."""
     save = history_file.save
 

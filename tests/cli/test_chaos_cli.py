@@ -13,7 +13,7 @@ from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.rollback import rollback
 from evenkeel.chaos.safety.state import journal_path
 from evenkeel.cli.main import build_app
-from tests.chaos.conftest import _saved_histories_give_the_live_result  # noqa: F401 - an autouse fixture
+from tests.chaos.conftest import saved_histories_give_the_live_result  # noqa: F401 - an autouse fixture
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.safety.file_actions import remove, remove_if_gate_exists
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.chaos.conftest import _saved_histories_give_the_live_result  # noqa: F401 - an autouse fixture
+from tests.chaos.conftest import saved_histories_give_the_live_result  # noqa: F401 - an autouse fixture
 from tests.chaos.fake_api import FakeApi
 
 pytestmark = pytest.mark.integration(waits=True)

@@ -1,5 +1,5 @@
 """These tests run experiments against the fake API server, with the fixtures of `tests/chaos`."""
 
-from tests.chaos.conftest import _saved_histories_give_the_live_result, api, quick, settings, state
+from tests.chaos.conftest import api, quick, saved_histories_give_the_live_result, settings, state
 
-__all__ = ["_saved_histories_give_the_live_result", "api", "quick", "settings", "state"]
+__all__ = ["api", "quick", "saved_histories_give_the_live_result", "settings", "state"]
