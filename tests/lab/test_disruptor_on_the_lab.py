@@ -109,7 +109,8 @@ def fingerprint(lab: Lab, namespace: str) -> dict[str, Any]:
         metadata = item["metadata"]
         version = metadata.get("generation") or metadata["resourceVersion"]
         if item["kind"] == "Pod":
-            version = [c["restartCount"] for c in item["status"]["containerStatuses"]]
+            statuses = item["status"].get("containerStatuses", ())  # a Pending pod has none
+            version = [status["restartCount"] for status in statuses]
         fingerprints[f"{item['kind']} {metadata['name']} {metadata['uid']}"] = version
     return fingerprints
 
