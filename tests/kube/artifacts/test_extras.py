@@ -74,5 +74,7 @@ def test_evenkeel_image_has_the_layout_of_the_installed_wheel(tmp_path: Path) ->
     )
     assert result.stdout.split() == [str(tmp_path / "evenkeel" / "files"), own_version()]
     assert (tmp_path / "evenkeel" / "files" / "suites").is_dir()
+    modules = [module.relative_to(evenkeel.PACKAGE) for module in evenkeel.PACKAGE.rglob("*.py")]
+    assert [module for module in modules if not (tmp_path / "evenkeel" / module).exists()] == []
     (entry_points,) = tmp_path.glob("*.dist-info/entry_points.txt")
     assert "evenkeel.lab.provider:PROVIDER" in entry_points.read_text()

@@ -20,7 +20,7 @@ from evenkeel.lab.artifacts.extras import python
 REFERENCE = f"docker.io/library/evenkeel:{own_version() or 'checkout'}"
 PACKAGE = Path(content.__file__).parents[2]
 FOLDERS = ("suites", "experiments", "loadtests", "fixtures", "reports/templates")  # those of setup.py
-_NOT_COPIED = shutil.ignore_patterns("__pycache__", "files")
+_NOT_COPIED = shutil.ignore_patterns("__pycache__")
 
 
 def _source_digest() -> Sequence[bytes]:
