@@ -30,14 +30,16 @@ logger = logging.getLogger("evenkeel.experiments")
 _STALLS = (ERRORS[ProbeOutcome.SKIPPED], ERRORS[ProbeOutcome.UNSEEN])
 
 
-def run(experiment: Experiment, settings: Settings, fault: Fault, *, audits: Audits | None = None) -> Result:
+def run(
+    experiment: Experiment, settings: Settings, fault: Fault, *, audits: Audits | None = None, may_repeat: bool = True
+) -> Result:
     """Inject a fault, measure the outages, and roll the fault back. Errors appear in the result's verdict and reason.
 
     When this function returns, everything is rolled back. If a rollback has failed, the result says so and the watchdog
     keeps trying.
 
-    The experiment runs once more if it got no verdict because other work starved the machine, or because somebody else
-    changed its target. `audits` run before and after the experiment.
+    With `may_repeat`, the experiment runs once more if it got no verdict because other work starved the machine, or
+    because somebody else changed its target. `audits` run before and after the experiment.
 
     Raises:
         InternalError: Evenkeel crashed. The fault was rolled back.
@@ -49,7 +51,7 @@ def run(experiment: Experiment, settings: Settings, fault: Fault, *, audits: Aud
     first = conclusion.result()
     outside_changes = conclusion.record.interference
     disturbance = first.interference or conclusion.record.starvation or _stall(conclusion.record)
-    tries_again = repeatable and bool(disturbance) and first.verdict == UNKNOWN
+    tries_again = may_repeat and repeatable and bool(disturbance) and first.verdict == UNKNOWN
     if tries_again:
         progress.report(f"{disturbance}; trying once more")
         second = _attempt(experiment, settings, fault)[0]
