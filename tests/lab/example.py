@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from threading import Event, Thread
 
+from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.lab import readiness
 from evenkeel.lab.lab import Lab
@@ -18,7 +19,7 @@ from tests.lab.reference_systems import installed_system
 READY_S = 120.0
 
 
-def kubectl(lab: Lab, *words: str, manifest: str = "") -> str:
+def kubectl(lab: Cluster, *words: str, manifest: str = "") -> str:
     """Run kubectl on a control-plane node, with `manifest` on stdin if given, and return its output."""
     given = ["-f", "-"] if manifest else []
     done = lab.exec("master-1", ["kubectl", *words, *given], 180, stdin=manifest or None)

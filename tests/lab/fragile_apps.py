@@ -103,10 +103,10 @@ def _objects(namespace: str, subject: FragileApp) -> Iterator[tuple[str, Any]]:
             "spec": {"replicas": subject.replicas, "selector": {"matchLabels": labels}, "template": template},
         },
     )
-    port = {"port": 80, "targetPort": 8080, "nodePort": subject.node_port}
+    service_port = {"port": 80, "targetPort": 8080, "nodePort": subject.node_port}
     yield (
         f"/api/v1/namespaces/{namespace}/services",
-        {"metadata": {"name": "web"}, "spec": {"type": "NodePort", "selector": labels, "ports": [port]}},
+        {"metadata": {"name": "web"}, "spec": {"type": "NodePort", "selector": labels, "ports": [service_port]}},
     )
     if subject.max_unavailable is not None:
         budget = {"maxUnavailable": subject.max_unavailable, "selector": {"matchLabels": labels}}

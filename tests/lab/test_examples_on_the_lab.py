@@ -81,7 +81,7 @@ def prometheus(lab: Lab, data: Path) -> Iterator[str]:
     """Run a Prometheus with the examples' rule, and yield its URL."""
     address = f"127.0.0.1:{free_port()}"
     command = [
-        lab.spec.artifacts.programs["prometheus"],
+        str(lab.spec.artifacts.programs["prometheus"]),
         f"--config.file={DIRECTORY / 'prometheus' / 'prometheus.yml'}",
         f"--storage.tsdb.path={data}",
         f"--web.listen-address={address}",

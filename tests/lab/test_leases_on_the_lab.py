@@ -38,6 +38,7 @@ def test_lease_released_between_two_polls_is_observed(lab: Lab) -> None:
         wait("the scheduler is back", lambda: not context.health_problems(), 60)
     assert "" in [look.holder for look in elections if look.intermediate]
     assert elections[-1].holder not in ("", leader)
-    watched = {"injected": elections[0].at, "until": elections[-1].at}
-    check = single_leader.evaluate(elections, PollHistory(kind="leases"), **watched)
+    check = single_leader.evaluate(
+        elections, PollHistory(kind="leases"), injected=elections[0].at, until=elections[-1].at
+    )
     assert check.verdict == "pass", check.message

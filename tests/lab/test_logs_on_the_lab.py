@@ -68,7 +68,7 @@ def test_surviving_log_store_has_every_line_exactly_once(lab: Lab, tmp_path: Pat
 
 def lines(access: SystemAccess, store: str) -> Counter[int]:
     """How often a store has each line that the pod `writer` logged, by the number of the line."""
-    query = {"query": '"kubernetes.pod_name":="writer" | fields _msg', "limit": 2 * LINES}
+    query = {"query": '"kubernetes.pod_name":="writer" | fields _msg', "limit": str(2 * LINES)}
     answer = access.rest.request("GET", f"{PODS}/{store}:9428/proxy/select/logsql/query", query)
     return Counter(int(json.loads(line)["_msg"].rpartition("] ")[2].split()[0]) for line in answer.splitlines())
 

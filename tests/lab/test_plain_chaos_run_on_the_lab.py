@@ -30,7 +30,8 @@ def test_chaos_run_journals_the_hypothesis_before_and_after_the_fault(
         "KUBECONFIG": str(tmp_path / "missing"),  # the probes must use the lab's kubeconfig, not this one
     }
     chaos = Path(sys.executable).with_name("chaos")
-    command = [chaos, "--no-version-check", "--no-log-file", "run", experiment.FOLDER / "pods" / "pod-kill.yaml"]
+    file = experiment.FOLDER / "pods" / "pod-kill.yaml"
+    command = [str(chaos), "--no-version-check", "--no-log-file", "run", str(file)]
     try:
         process = subprocess.run(
             command, cwd=tmp_path, env=os.environ | variables, capture_output=True, text=True, timeout=300, check=False

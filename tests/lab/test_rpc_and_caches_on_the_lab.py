@@ -66,7 +66,7 @@ def test_memcached_keeps_storing_keys_when_a_pod_is_killed(lab: Lab) -> None:
 def connected_server(lab: Lab, client: Pod, channel: str) -> str:
     """Return the name of the server pod that responds on a channel of the client, or "" if none does."""
     response = lab.exec(lab.control_planes()[0], ["curl", "-sf", f"http://{client.status.pod_ip}:8080{channel}"])
-    return json.loads(response.stdout or "{}").get("server", "")
+    return str(json.loads(response.stdout or "{}").get("server", ""))
 
 
 def connect_all_channels_to_next_victim(lab: Lab, access: SystemAccess) -> None:

@@ -75,12 +75,12 @@ def test_the_role_edit_finds_the_weakness_passes_its_fix_and_leaves_nothing_behi
 
     broken = staging.prove(*options, "--scenario=pod")
     assert broken.code == 1, broken.output
-    assert {weakness.kind for weakness in broken.run.plan.weaknesses} == {WeaknessKind.READY_TOO_EARLY}
+    assert {weakness.kind for weakness in broken.plan.weaknesses} == {WeaknessKind.READY_TOO_EARLY}
 
     deploy(staging, "fixed")
     staging.kubectl("wait", "hpa/c08-web", "--for=condition=ScalingActive", "--timeout=150s")
     before = contents(staging)
     fixed = staging.prove(*options)
     assert fixed.code == 0, fixed.output
-    assert {test.subject.column for test in fixed.run.plan.tested} >= {"pod", "rollout"}
+    assert {test.subject.column for test in fixed.plan.tested} >= {"pod", "rollout"}
     assert contents(staging) == before

@@ -7,7 +7,7 @@ import time
 import urllib.request
 from base64 import b64encode
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from http.client import HTTPException
@@ -49,9 +49,9 @@ class Client:
 
         self.refused = 0
 
-    def order(self, timeout_s: float = 15.0, **headers: str) -> dict[str, Any]:
+    def order(self, timeout_s: float = 15.0, headers: Mapping[str, str] | None = None) -> dict[str, Any]:
         """The acknowledged order."""
-        headers |= {**self._login, "Idempotency-Key": str(uuid4())}
+        headers = {**(headers or {}), **self._login, "Idempotency-Key": str(uuid4())}
         for _ in attempts(timeout_s, 0.05):
             try:
                 request = urllib.request.Request(f"{self.url}/orders/tea", b"", headers)
@@ -123,7 +123,7 @@ def test_the_gateway_splits_by_weight_and_by_header(access: SystemAccess) -> Non
     client = Client(access)
     seen = Counter(client.order()["pod"].split("-")[1] for _ in range(200))
     assert 10 <= seen["v2"] <= 70, "40 of 200 expected"
-    assert {client.order(**{"x-user": "tester"})["pod"].split("-")[1] for _ in range(10)} == {"v2"}
+    assert {client.order(headers={"x-user": "tester"})["pod"].split("-")[1] for _ in range(10)} == {"v2"}
 
 
 def test_gateway_discovers_pods_in_the_service_registry(access: SystemAccess) -> None:

@@ -64,7 +64,7 @@ def test_deleted_database_is_restored_from_its_backup(lab: Lab) -> None:
     with installed_system(lab, "postgresql") as access:
 
         def sql(text: str) -> str:
-            leads = find("postgresql").leader(access)
+            leads = leader_based_systems()["postgresql"].leader(access)
             return kubectl(lab, "exec", "-i", leads, there, "--", "psql", "-h/tmp", "-Upostgres", "-At", manifest=text)
 
         sql("create database orders;\n\\c orders\ncreate table orders as select generate_series(1, 1000) as number;")

@@ -43,7 +43,7 @@ def test_job_from_the_charts_cronjob_audits_the_cluster(lab: Lab, kubectl: list[
     lab.load_images([evenkeel.REFERENCE])
     repository, _, tag = evenkeel.REFERENCE.rpartition(":")
     values = [f"--set=image.repository={repository},image.tag={tag}", "--set=reports.volume.enabled=false"]
-    install = [helm.program(), "install", "evenkeel", helm.CHART, f"--namespace={NAMESPACE}"]
+    install: list[str | Path] = [helm.program(), "install", "evenkeel", helm.CHART, f"--namespace={NAMESPACE}"]
     run_command(*install, "--create-namespace", *values, KUBECONFIG=str(lab.kubeconfig))
     try:
         run_command(*kubectl, "create", "job", "first", "--from=cronjob/evenkeel-audit")

@@ -64,7 +64,8 @@ def service(
 
 def pod_spec(objects: list[Manifest]) -> Manifest:
     """Return the pod spec within the result of `service`, so that a test can change it."""
-    return objects[-1]["spec"]["template"]["spec"]
+    spec: Manifest = objects[-1]["spec"]["template"]["spec"]
+    return spec
 
 
 def admission_rule(namespace: str, expression: str, message: str) -> list[Manifest]:

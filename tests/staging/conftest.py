@@ -14,6 +14,7 @@ from evenkeel.kube.clusters.kind.kind import CONTEXT_PREFIX
 from evenkeel.lab import image_import
 from evenkeel.lab.artifacts import prepare
 from evenkeel.lab.artifacts.extras.extra import archive
+from evenkeel.lab.lab import Lab
 from tests.kind.conftest import bare_kind
 from tests.lab.conftest import lab
 from tests.lab.incidents import IMAGE
@@ -29,12 +30,13 @@ ON_KIND = pytest.param("kind", marks=pytest.mark.kind)
 def staging_cluster(request: pytest.FixtureRequest) -> Cluster:
     """A cluster whose nodes have the image of the test applications."""
     if request.param == "lab":
-        cluster = request.getfixturevalue("lab")
-        image_import.load_images(cluster.spec, [IMAGE], lambda _: None)
-        return cluster
-    cluster = request.getfixturevalue("bare_kind")
+        running_lab: Lab = request.getfixturevalue("lab")
+        image_import.load_images(running_lab.spec, [IMAGE], lambda _: None)
+        return running_lab
+    cluster: Cluster = request.getfixturevalue("bare_kind")
     if cluster.exec(cluster.nodes()[-1].name, ["crictl", "inspecti", IMAGE.reference]).returncode:
         file = archive(IMAGE, prepare(lambda _: None), lambda _: None)
+        assert cluster.context is not None
         name = cluster.context.removeprefix(CONTEXT_PREFIX)
         subprocess.run(["kind", "load", "image-archive", f"--name={name}", file], check=True)
     return cluster

@@ -17,6 +17,7 @@ import yaml
 from typer.testing import CliRunner
 
 from evenkeel.base.result import model
+from evenkeel.base.result.plan import PlanResult
 from evenkeel.cli import cluster as cluster_commands
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.clusters.cluster import Cluster
@@ -35,6 +36,12 @@ class Finished(NamedTuple):
     @property
     def run(self) -> model.Run:
         return model.decode((self.run_directory / "run.json").read_bytes())
+
+    @property
+    def plan(self) -> PlanResult:
+        plan = self.run.plan
+        assert plan is not None, self.output
+        return plan
 
 
 @dataclass
@@ -138,6 +145,7 @@ class Staging:
                 command, cwd=directory, env=environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
             ) as process,
         ):
+            assert process.stdout is not None
             for line in process.stdout:
                 output.write(line)
                 if meanwhile is not None and "observing the recovery" in line:

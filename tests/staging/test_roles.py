@@ -74,8 +74,8 @@ def test_the_role_for_one_namespace_allows_every_request_in_it(shop: Staging, re
     done = shop.prove(f"-n{shop.name}", *CONSENT, policy={"probes": {f"{shop.name}/web": [{"path": "/orders"}]}})
     assert {request for request in forbidden(request_log) if f"/namespaces/{shop.name}/" in request} == set()
     assert done.code == 0, done.output
-    assert len(done.run.plan.tested) == 5, done.output  # two kills, two rollouts, and a start without the dependency
-    assert len({left.reason for left in done.run.plan.untested if left.omission is Omission.NOT_APPLICABLE}) == 1
+    assert len(done.plan.tested) == 5, done.output  # two kills, two rollouts, and a start without the dependency
+    assert len({left.reason for left in done.plan.untested if left.omission is Omission.NOT_APPLICABLE}) == 1
 
 
 def test_the_role_that_edit_is_told_to_ask_for_allows_every_request(shop: Staging, request_log: Path) -> None:
@@ -88,7 +88,7 @@ def test_the_role_that_edit_is_told_to_ask_for_allows_every_request(shop: Stagin
     done = shop.prove(f"-n{shop.name}", "--scenario=dependency,crash,dns", *CONSENT, policy={"nodes": {"shell": "pod"}})
     assert forbidden(request_log) == set()
     stages = set(Stage) - {Stage.RESTARTED, Stage.PROCESS}
-    assert {test.subject.stage for test in done.run.plan.tested} == stages, done.output
+    assert {test.subject.stage for test in done.plan.tested} == stages, done.output
 
 
 def test_the_shipped_roles_allow_every_request_of_a_single_fault(shop: Staging, request_log: Path) -> None:

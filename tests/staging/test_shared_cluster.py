@@ -23,7 +23,7 @@ KILL = "--scenario=pod", "--allow-disruption"
 
 
 def measured(done: Finished) -> set[tuple[str, Scenario | None]]:
-    return {(test.subject.service.partition("/")[2], test.subject.scenario) for test in done.run.plan.tested}
+    return {(test.subject.service.partition("/")[2], test.subject.scenario) for test in done.plan.tested}
 
 
 def test_a_service_that_turns_strangers_away_is_tested_only_with_a_login(staging: Staging) -> None:
@@ -39,7 +39,7 @@ def test_a_service_that_turns_strangers_away_is_tested_only_with_a_login(staging
     probes = {f"{staging.name}/login": [{"path": "/", "headers": {"Authorization": "x"}}]}
     done = staging.prove(f"{staging.name}/login", *KILL, policy={"probes": probes})
     assert done.code == 1, done.output
-    assert [weakness.kind for weakness in done.run.plan.weaknesses] == [WeaknessKind.READY_TOO_EARLY]
+    assert [weakness.kind for weakness in done.plan.weaknesses] == [WeaknessKind.READY_TOO_EARLY]
 
 
 def test_a_login_page_with_status_200_is_only_reachable(staging: Staging) -> None:
@@ -56,7 +56,7 @@ def test_a_second_http_port_is_measured_too(staging: Staging) -> None:
     staging.use_role()
     done = staging.prove(f"-n{staging.name}", *KILL)
     assert done.code == 1, done.output
-    [weakness] = done.run.plan.weaknesses
+    [weakness] = done.plan.weaknesses
     assert (weakness.kind, "GET / on port 80" in weakness.test) == (WeaknessKind.READY_TOO_EARLY, True)
 
 
@@ -89,7 +89,7 @@ def test_a_service_is_tested_beside_one_with_a_pending_pod(staging: Staging) -> 
     before = staging.pod_uids("half")
     done = staging.prove(f"-n{staging.name}", *KILL, "--accept-outage")
     assert measured(done) == {("web", Scenario.POD)}, done.output
-    assert [left.subject.service for left in done.run.plan.untested] == [f"{staging.name}/half"]
+    assert [left.subject.service for left in done.plan.untested] == [f"{staging.name}/half"]
     assert staging.pod_uids("half") == before
 
 
@@ -145,7 +145,7 @@ def test_the_role_edit_kills_and_rolls_out_everything_in_a_restricted_namespace(
     done = staging.prove(f"-n{staging.name}", "--accept-outage", "--allow-disruption")
     assert done.code == 0, done.output
     assert measured(done) >= {(name, kind) for name in ("web", "api") for kind in (Scenario.POD, Scenario.ROLLOUT)}
-    assert Omission.REFUSED not in {left.omission for left in done.run.plan.untested}
+    assert Omission.REFUSED not in {left.omission for left in done.plan.untested}
 
 
 def inject_sidecars(staging: Staging) -> None:

@@ -33,7 +33,7 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         is_stranger = "Authorization" not in self.headers
-        if self.server.server_port == MANAGEMENT_PORT:
+        if self.connection.getsockname()[1] == MANAGEMENT_PORT:
             self.answer(200)
         elif MODE == "host" and self.headers["Host"] != "shop.example":
             self.answer(400)
