@@ -10,7 +10,6 @@ import os
 import shutil
 import subprocess
 import sys
-import tarfile
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -60,14 +59,18 @@ def folder() -> Iterator[Path]:
         yield Path(path)
 
 
+def unpack(file: Path, directory: Path) -> None:
+    # `tarfile` needs an extraction filter in new versions of Python, and Debian 12's Python accepts none.
+    directory.mkdir()
+    subprocess.run(["tar", "--extract", f"--file={file}", f"--directory={directory}"], check=True)
+
+
 @pytest.fixture(scope="module")
 def image(artifacts: Artifacts, folder: Path) -> tuple[Path, dict[str, Any]]:
     """Return the image's root file system and its runtime configuration."""
-    with tarfile.open(archive(evenkeel.IMAGE, artifacts, print)) as packed:
-        packed.extractall(folder / "packed", filter="data")
+    unpack(archive(evenkeel.IMAGE, artifacts, print), folder / "packed")
     (manifest,) = json.loads((folder / "packed" / "manifest.json").read_text())
-    with tarfile.open(folder / "packed" / manifest["Layers"][0]) as layer:
-        layer.extractall(folder / "rootfs", filter="fully_trusted")
+    unpack(folder / "packed" / manifest["Layers"][0], folder / "rootfs")
     for mount_point in ("proc", "sys", "dev"):  # mount points that a container engine would create
         (folder / "rootfs" / mount_point).mkdir()
     return folder / "rootfs", json.loads((folder / "packed" / manifest["Config"]).read_text())["config"]
