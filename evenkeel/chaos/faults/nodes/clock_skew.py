@@ -104,7 +104,7 @@ class ClockSkew(Fault):
         return {f"seconds that the {source} is off": round((reported - datetime.now(UTC)).total_seconds())}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the same process had no offset before and has that of its target now."""
+        """Return whether the clock of the same process was right before, and is now off by the injected offset."""
         _, offset_s = SKEW_BY_TARGET[victim.target]
         keys = before.keys() & after.keys()
         return bool(keys) and all(
