@@ -138,7 +138,6 @@ def _experiment_result(run: Run, experiment: Experiment) -> Any:
         "target": experiment.target,
         "driver": experiment.driver,
         "timings": run.timings,
-        "simulated": str(experiment.simulated).lower(),
     }
     start = experiment.started or run.started
     return _result(

@@ -458,7 +458,6 @@ def _unproven_partition() -> Experiment:
         proof=Proof(what="packets dropped by the rule", before=0, after=0, proven=False),
         proven=None,
         targets=[_target("app", 5.0, injected=at, end=14)],
-        simulated=True,
     )  # fmt: skip
 
 

@@ -441,9 +441,6 @@ class Experiment(Struct, kw_only=True):
     verdict: Verdict
     reason: Annotated[str, Meta(description="why it failed or could not be evaluated")] = ""
     reason_code: ReasonCodeField = ReasonCode.NONE
-    simulated: Annotated[
-        bool, Meta(description="true: the fault was injected into a substitute for the real component")
-    ] = False
     observed: Annotated[
         list[Scenario] | None,
         Meta(description="if it was only observed, the scenarios for which its harm counts; null: it was injected"),

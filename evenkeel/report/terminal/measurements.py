@@ -38,7 +38,7 @@ def results(run: Run) -> list[Result]:
 
 
 def _describe_fault(fault: Experiment) -> str:
-    title = f"{fault.title or fault.name}{' (simulated)' if fault.simulated else ''}"
+    title = fault.title or fault.name
     return f"{fault.fault} {title}{_repetition(fault)}: {wording.deciding_reason(fault)}".lstrip()
 
 
