@@ -15,6 +15,7 @@ PARTS = (
     "load",
     "dependencies",
     "prove",
+    "observation",
     "incidents",
     "staging",
     "stateful",
@@ -24,7 +25,7 @@ PARTS = (
 )
 """CONTRIBUTING.md says what each one tests."""
 WITHOUT_CONTROL_PLANE_FAULTS = frozenset(
-    {"dependencies", "prove", "incidents", "staging", "stateful", "platform", "controls"}
+    {"dependencies", "prove", "observation", "incidents", "staging", "stateful", "platform", "controls"}
 )
 MIN_CPUS_FOR_THREE_CONTROL_PLANES = 4
 

@@ -23,7 +23,7 @@ from tests.lab.curl import approximately, outages_in_report, outages_seen_by_cur
 from tests.lab.fragile_apps import DeployedApp, FragileApp, deployed
 from tests.lab.waiting import wait
 
-pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="prove"), pytest.mark.usefixtures("broken_workload")]
+pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="observation"), pytest.mark.usefixtures("broken_workload")]
 
 DRAIN_EVERY_WORKER = """
 set -e
