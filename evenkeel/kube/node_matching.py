@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from evenkeel.kube import selectors
 from evenkeel.kube.objects.cluster import Node, Taint
@@ -57,6 +57,29 @@ def required_label_keys(spec: PodSpec) -> set[str]:
     )
     needed = {requirement.key for requirement in requirements if requirement.operator not in ("NotIn", "DoesNotExist")}
     return needed.union(spec.node_selector or ())
+
+
+def pinned_labels(spec: PodSpec) -> dict[str, str]:
+    """Return the node labels for which the node selector or all required affinity terms allow a single value.
+
+    A term that names one node with `matchFields` counts as allowing a single host name.
+    """
+    by_term = [set(_single_values(term)) for term in spec.affinity.required_node_terms]
+    return dict(set.intersection(*by_term) if by_term else ()) | (spec.node_selector or {})
+
+
+def pinned_node(spec: PodSpec) -> str:
+    """Return the one node that the node selector or the required node affinity names, or an empty string."""
+    return pinned_labels(spec).get(HOSTNAME_LABEL, "")
+
+
+def _single_values(term: NodeSelectorTerm) -> Iterator[tuple[str, str]]:
+    """Yield each label for which the term allows exactly one value, with that value."""
+    requirements = [(requirement.key, requirement) for requirement in term.match_expressions or ()]
+    requirements += [(HOSTNAME_LABEL, requirement) for requirement in term.match_fields or ()]
+    for label, requirement in requirements:
+        if requirement.operator == "In" and requirement.values and len(set(requirement.values)) == 1:
+            yield label, requirement.values[0]
 
 
 def matches_node_selector(selector: NodeSelector, node: Node) -> bool:

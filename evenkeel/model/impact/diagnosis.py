@@ -7,8 +7,7 @@ whatever delayed the eviction or replacement of a pod in the simulation.
 from __future__ import annotations
 
 from evenkeel.base.result.matrix import Cause, Scenario
-from evenkeel.kube.node_matching import HOSTNAME_LABEL
-from evenkeel.kube.objects.pod import PodSpec
+from evenkeel.kube.node_matching import pinned_node
 from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.kube.selectors import matches_map
 from evenkeel.kube.snapshot.views.rollout import rollout_bounds
@@ -241,20 +240,6 @@ def _unschedulable_cause(obstacle: Obstacle, in_rollout: bool) -> Cause:
     claim = next((claim for claim in pod.info.claims if claim.node_affinity is not None), None)
     if claim is not None and obstacle.volume_bound:
         return replacement.zonal_volume(pod.owner, claim.name)
-    if pod.owner.workload is not None and (node := _only_node(pod.owner.workload.spec)):
+    if pod.owner.workload is not None and (node := pinned_node(pod.owner.workload.spec)):
         return replacement.pinned_to_node(pod.owner, node)
     return replacement.unschedulable_replacement(pod.owner, obstacle.detail)
-
-
-def _only_node(spec: PodSpec) -> str:
-    """Return the one node that the node selector or the required node affinity names, or an empty string."""
-    if node := (spec.node_selector or {}).get(HOSTNAME_LABEL):
-        return node
-    terms = spec.affinity.required_node_terms
-    requirements = (terms[0].match_expressions or []) if len(terms) == 1 else []
-    lists = (
-        requirement.values or []
-        for requirement in requirements
-        if requirement.key == HOSTNAME_LABEL and requirement.operator == "In"
-    )
-    return next((names[0] for names in lists if len(names) == 1), "")

@@ -141,7 +141,7 @@ def has_row(backend: Backend, profile: Profile) -> bool:
         return True
     if not backend.services:
         return backend.workloads[0].replicated and backend.workloads[0].effective_replicas > 0
-    if backend.selects_one_member and backend.pods:  # its Services select one StatefulSet pod by name
+    if backend.selects_one_member and backend.pods:
         siblings = {other for pod in backend.pods[0].owner.pods for other in pod.backends if not other.subset_of}
         single_pod_services = sum(other.selects_one_member for other in siblings)
         has_common_service = single_pod_services < len(siblings)

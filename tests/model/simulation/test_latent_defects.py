@@ -95,13 +95,28 @@ def test_a_webhook_whose_service_was_deleted_blocks_new_pods(resource: str) -> N
     assert outcome("rollout", *app("web", 3), webhook(resource), live=False) == "ok", "it may be installed elsewhere"
 
 
-def test_a_service_for_one_member_is_down_with_that_member() -> None:
+@pytest.mark.parametrize("live", [True, False], ids=["cluster", "manifests"])
+@pytest.mark.parametrize(
+    ("label", "value"), [("statefulset.kubernetes.io/pod-name", "web-{}"), ("apps.kubernetes.io/pod-index", "{}")]
+)
+def test_a_service_for_one_member_is_down_with_that_member(label: str, value: str, live: bool) -> None:
     stateful_set, _, *pods = app("web", SPREAD_OUT, kind="StatefulSet")
-    for pod in pods:
-        pod["metadata"]["labels"]["statefulset.kubernetes.io/pod-name"] = pod["metadata"]["name"]
-    first = service("web", {"statefulset.kubernetes.io/pod-name": "web-0"})
-    cell = estimate("drain", *NODES, stateful_set, first, *pods)
+    for index, pod in enumerate(pods):
+        pod["metadata"]["labels"][label] = value.format(index)
+    first = service("web", {"app": "web", label: value.format(0)})
+    cell = estimate("drain", stateful_set, first, *([*NODES, *pods] if live else []), live=live)
     assert (cell.effect, cell.causes[0].object) == ("out", "Service shop/web")
+
+
+@pytest.mark.parametrize(
+    ("field", "key"), [("matchExpressions", "kubernetes.io/hostname"), ("matchFields", "metadata.name")]
+)
+def test_manifests_whose_affinity_names_one_node_do_not_survive_that_node(field: str, key: str) -> None:
+    terms = {"nodeSelectorTerms": [{field: [{"key": key, "operator": "In", "values": ["a1"]}]}]}
+    pinned = {"affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}}}
+    cell = estimate("node", *app("web", 3, pinned), live=False)
+    assert cell.effect == "stuck"
+    assert "pinned-to-node" in [cause.code for cause in cell.causes]
 
 
 def test_a_service_that_selects_a_revision_has_no_endpoints_after_a_rollout() -> None:

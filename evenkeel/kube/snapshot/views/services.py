@@ -14,9 +14,10 @@ from evenkeel.kube.snapshot.views import indexes
 from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads, workloads_by_labels
 
 POD_NAME_LABEL = "statefulset.kubernetes.io/pod-name"
-CONTROLLER_ADDED_LABELS = frozenset(
-    {POD_NAME_LABEL, "apps.kubernetes.io/pod-index", "pod-template-hash", "controller-revision-hash"}
-)
+POD_INDEX_LABEL = "apps.kubernetes.io/pod-index"
+MEMBER_LABELS = frozenset({POD_NAME_LABEL, POD_INDEX_LABEL})
+"""Labels whose value identifies one pod of a StatefulSet."""
+CONTROLLER_ADDED_LABELS = MEMBER_LABELS | {"pod-template-hash", "controller-revision-hash"}
 """Labels that controllers add to pods, and that are therefore missing from pod templates."""
 
 

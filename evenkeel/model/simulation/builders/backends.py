@@ -17,7 +17,7 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.kube.snapshot.views import indexes
 from evenkeel.kube.snapshot.views.ports import is_metrics_port_name
-from evenkeel.kube.snapshot.views.services import CONTROLLER_ADDED_LABELS, POD_NAME_LABEL, Services, run_time_labels
+from evenkeel.kube.snapshot.views.services import MEMBER_LABELS, Services, run_time_labels
 from evenkeel.kube.snapshot.views.software import image_name
 from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads
 from evenkeel.model.simulation.builders import roles
@@ -140,9 +140,8 @@ def _selected_pods(service: Service, pods: LabelIndex[SimulatedPod], snapshot: S
         return (
             pod for pod in pods.candidates(service.namespace, selector) if indexes.selects(service, pod.info.labels)
         )
-    required = {
-        key: value for key, value in selector.items() if key not in CONTROLLER_ADDED_LABELS or key == POD_NAME_LABEL
-    }
+    # Manifests don't say which revision their pods will have.
+    required = {key: value for key, value in selector.items() if key not in REVISION_LABELS.values()}
     candidates = pods.candidates(service.namespace, required) if service.spec.type != "ExternalName" else ()
     return (pod for pod in candidates if required.items() <= pod.info.labels.items())
 
@@ -201,7 +200,7 @@ def _service_backend(
     owners = list(dict.fromkeys(pod.owner for pod in pods))
     election = declared_election(services, len(pods)) or next(filter(None, map(_election, owners)), None)
     selector = services[0].spec.selector or {}
-    if POD_NAME_LABEL in selector:  # no other member can take over from a pod that is selected by its name
+    if MEMBER_LABELS & selector.keys():  # no other member can take over from a pod that is selected by name or index
         election = None
     unfiltered = [service for service in services if not service.headless and service.spec.publish_not_ready_addresses]
     if len(pods) > 1 and unfiltered:

@@ -14,13 +14,13 @@ from itertools import product
 
 from msgspec import structs
 
-from evenkeel.kube.node_matching import HOSTNAME_LABEL, ZONE_LABEL
+from evenkeel.kube.node_matching import HOSTNAME_LABEL, ZONE_LABEL, pinned_labels, pinned_node
 from evenkeel.kube.objects.base import Condition, Metadata, OwnerReference
 from evenkeel.kube.objects.cluster import ZONE_LABELS, Node, NodeStatus
 from evenkeel.kube.objects.pod import Pod, PodSpec
 from evenkeel.kube.objects.storage import ClaimSpec
 from evenkeel.kube.objects.workload import StatefulSet
-from evenkeel.kube.snapshot.views.services import POD_NAME_LABEL
+from evenkeel.kube.snapshot.views.services import POD_INDEX_LABEL, POD_NAME_LABEL
 from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads, is_hook
 from evenkeel.model.scheduling import scheduler
 from evenkeel.model.scheduling.placement import with_daemonset_tolerations
@@ -87,7 +87,7 @@ def _for_synthetic_nodes(spec: PodSpec, hosts: Sequence[str], zones: Sequence[st
     `hosts` and `zones` list every real node and zone that any pod is pinned to. The position in the list selects the
     made-up node or zone. There are only three made-up zones, so further real ones share them.
     """
-    on_spot = any(SPOT_LABELS.get(key) == value.lower() for key, value in _pinned_labels(spec).items())
+    on_spot = any(SPOT_LABELS.get(key) == value.lower() for key, value in pinned_labels(spec).items())
     pool = SPOT if on_spot else ON_DEMAND
     selector = {KARPENTER_CAPACITY_TYPE: pool}
     if zone := _pinned_zone(spec):
@@ -98,25 +98,12 @@ def _for_synthetic_nodes(spec: PodSpec, hosts: Sequence[str], zones: Sequence[st
 
 
 def _pinned_host(spec: PodSpec) -> str:
-    return spec.node_name or _pinned_labels(spec).get(HOSTNAME_LABEL, "")
+    return spec.node_name or pinned_node(spec)
 
 
 def _pinned_zone(spec: PodSpec) -> str:
-    pins = _pinned_labels(spec)
+    pins = pinned_labels(spec)
     return next((pins[label] for label in ZONE_LABELS if label in pins), "")
-
-
-def _pinned_labels(spec: PodSpec) -> dict[str, str]:
-    """Return the node labels for which the node selector and all required affinity terms allow a single value."""
-    by_term = [
-        {
-            (r.key, r.values[0])
-            for r in term.match_expressions or ()
-            if r.operator == "In" and r.values and len(r.values) == 1
-        }
-        for term in spec.affinity.required_node_terms
-    ]
-    return dict(set.intersection(*by_term) if by_term else ()) | (spec.node_selector or {})
 
 
 def _node_name(pool: str, zone: str, number: int) -> str:
@@ -228,7 +215,7 @@ def _place_pods(
         if claims or owner.kind == "DaemonSet" or spec.node_name:
             placed = factory.new_pod(owner, labels, spec, claims, node)
         if owner.kind == "StatefulSet":
-            placed = replace(placed, labels={**labels, POD_NAME_LABEL: name})
+            placed = replace(placed, labels={**labels, POD_NAME_LABEL: name, POD_INDEX_LABEL: str(ordinal)})
         if role := operator_labels(owner.operator, ordinal):
             placed = replace(placed, labels={**placed.labels, **role})
         pod = SimulatedPod(
