@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from evenkeel.audit.fixing import verification, workspace
+from evenkeel.audit.fixing import second_pods, verification, workspace
 from evenkeel.audit.fixing.evaluation import Audit, Evaluator
 from evenkeel.audit.fixing.model import Fix, FixError, FixKey, State
 from evenkeel.audit.fixing.placement import helm_layer
@@ -89,7 +89,7 @@ def propose(
     value of `--policy`.
 
     Raises:
-        FixError: The input has no source that could be edited.
+        FixError: The input has no source that could be edited, or a pattern of `scale` matches no workload.
         OSError: A path can't be read, or contradicts the options.
         SelectionError: A pattern matches no environment.
         LimitError: The input exceeds a limit.
@@ -114,6 +114,7 @@ def propose(
         if evaluator.may_affect_others(before):
             evaluator.whole_repository = True
             before = evaluator.evaluate()
+        second_pods.check_patterns(before, scale)
         search = Search(copy, evaluator, before)
         search.run()
         applied = {key: [file.relative_to(copy.root) for file in files] for key, files in search.applied.items()}

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping
 
-from evenkeel.audit.fixing.model import Audited, State
+from evenkeel.audit.fixing.model import Audited, FixError, State
 from evenkeel.audit.fixing.placement import helm_layer
 from evenkeel.base.profile.tiers import selects
+from evenkeel.base.wording import did_you_mean
 from evenkeel.kube.registry import references
 from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads
 from evenkeel.model.software import singletons
@@ -37,6 +38,15 @@ def find_evidence(state: State, named: Collection[str]) -> dict[str, dict[str, s
         if workload.effective_replicas == 1:
             evidence[name][workload.reference] = _evidence(workload, state[name], known)
     return evidence
+
+
+def check_patterns(state: State, patterns: Collection[str]) -> None:
+    """Raise `FixError` if one of the patterns of `--scale` selects no workload in any environment."""
+    workloads = [workload for name in state for workload in state[name].environment.snapshot.derive(all_workloads)]
+    for pattern in patterns:
+        if not any(is_named(workload.reference, [pattern]) for workload in workloads):
+            suggestion = did_you_mean(pattern, [f"{workload.namespace}/{workload.name}" for workload in workloads])
+            raise FixError(f"--scale {pattern}: no such workload{suggestion}; write NAMESPACE/NAME")
 
 
 def is_named(reference: str, patterns: Collection[str]) -> bool:

@@ -24,6 +24,11 @@ spec: {minReplicas: 1, maxReplicas: 4, scaleTargetRef: {apiVersion: apps/v1, kin
 """
 
 
+def test_a_name_that_matches_no_workload_is_an_error(tmp_path: Path) -> None:
+    write(tmp_path, {"web.yaml": application()})
+    assert CliRunner().invoke(command.app, [str(tmp_path), "--scale=default/wbe"]).exit_code == 4
+
+
 def test_without_evidence_the_pod_its_budget_and_its_spreading_are_held_back(tmp_path: Path) -> None:
     write(tmp_path, {"web.yaml": application(), "api.yaml": application("api")})
     proposal = fix(tmp_path, scale=["api"])
