@@ -41,6 +41,7 @@ from evenkeel.chaos.safety.interrupt import collected_signals
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_result, print_stderr, wrap_to_terminal
 from evenkeel.cli.prove_runner import WRITE_HINT
 from evenkeel.cli.prove_text import REACHABILITY_NOTE
+from evenkeel.cli.report_paths import RUN_DIRECTORY_HINT
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.report import matrix, wording
 from evenkeel.report.writer import RunWriter
@@ -64,7 +65,7 @@ def execute(service: str, settings: Settings, command: str, *, probe_pods: bool,
     with exit_on_error(UsageError, ClusterError, ValueError):
         plan, snapshot = during.plan(settings, scope, probe_pods=probe_pods)
         run = without_fault(REMAINDER, settings)
-    with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):
+    with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
         writer = recording.start_run(snapshot, settings)
     assert writer.directory is not None
     run.settings = replace(run.settings, run_directory=str(writer.directory))

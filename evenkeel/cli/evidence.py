@@ -18,7 +18,7 @@ from evenkeel.cli.output import exit_on_error, exit_with_error
 def make(
     runs: Annotated[list[Path], typer.Argument(metavar="RUN…", help="Directories of runs, or their run.json files.")],
     key: Annotated[Path, typer.Option(metavar="FILE", help="SSH signing key, or its public key if it is in an agent.")],
-    out: Annotated[Path, typer.Option(metavar="FILE", help="The file to write.")] = Path("evidence.zip"),
+    out: Annotated[Path, typer.Option(metavar="FILE", help="The new file to write.")] = Path("evidence.zip"),
     by: Annotated[str, typer.Option(metavar="NAME", help="Name of the submitter, shown on the summary page.")] = "",
 ) -> None:
     """Package runs of one cluster as a signed ZIP file.
@@ -31,6 +31,8 @@ def make(
     from evenkeel.report.evidence import bundle
     from evenkeel.report.runs import NoRunError, find_run_file, write_atomically
 
+    if out.exists():
+        exit_with_error(f"--out {out}: this file exists; remove it, or name another")
     with exit_on_error(bundle.EvidenceError, NoRunError, OSError, about=f"--out {out}"):
         archive = bundle.create([find_run_file(run) for run in runs], key, by=by, now=timestamp())
         typer.echo(write_atomically(out, archive))

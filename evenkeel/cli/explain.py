@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from textwrap import fill
 from typing import Annotated, NamedTuple
@@ -12,7 +13,7 @@ from evenkeel.base.wording import did_you_mean, normalize_id
 from evenkeel.cli import options
 from evenkeel.cli.output import exit_with_error, print_result
 
-WIDTH = 100
+MAX_WIDTH = 100
 
 app = typer.Typer()
 
@@ -156,8 +157,9 @@ def _find(subject: str) -> list[Entry]:
 
 
 def _describe(entry: Entry) -> str:
+    width = min(shutil.get_terminal_size().columns, MAX_WIDTH)
     paragraphs = [
-        fill(" ".join(text.split()), WIDTH, initial_indent=f"{label + ':':<8} ", subsequent_indent=" " * 9)
+        fill(" ".join(text.split()), width, initial_indent=f"{label + ':':<8} ", subsequent_indent=" " * 9)
         for label, text in entry.details
         if text
     ]

@@ -23,6 +23,7 @@ from evenkeel.cli.disruption import (
     with_settings,
 )
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, print_stderr, wrap_to_terminal
+from evenkeel.cli.report_paths import RUN_DIRECTORY_HINT
 
 
 @with_settings(EXPERIMENT_OPTIONS | options.APP | EDGE_OPTIONS)
@@ -55,7 +56,7 @@ def run_faults(
     from evenkeel.chaos.experiment import runner
     from evenkeel.chaos.safety import interrupt
     from evenkeel.cli.chaos_text import plan_text, result_text
-    from evenkeel.report import services
+    from evenkeel.report import runs, services
 
     ids = options.split_list(faults or (), "--fault")
     if leader:
@@ -63,6 +64,9 @@ def run_faults(
             exit_with_error(f"--leader does not apply to --target {target}; leave one of them out")
         target = labelled_system.TARGET
         settings = msgspec.structs.replace(settings, leader=leader)
+    if settings.run_directory:  # the report is written last, when it is too late to choose another directory
+        with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
+            runs.check_directory(Path(settings.run_directory))
     results = []
     with experiment_session(settings, ids, allowed=settings.allow_disruption and not dry_run):
         if dry_run:
@@ -104,7 +108,7 @@ def _write_run(settings: Settings, results: list[Experiment], state: State, code
     from evenkeel.report.writer import RunHeader, RunWriter
 
     cluster = settings.open_cluster()
-    with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):
+    with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
         writer = RunWriter(Path(settings.run_directory), origin.collect())
         facts = {"name": cluster.name, "provider": cluster.provider}
         writer.set_header(RunHeader(facts, profile_header(settings.load_profile())))

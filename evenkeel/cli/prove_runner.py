@@ -25,6 +25,7 @@ from evenkeel.chaos.result import FAIL, UNKNOWN, Result
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli import prove_text
 from evenkeel.cli.output import exit_on_error, print_stderr, wrap_to_terminal
+from evenkeel.cli.report_paths import RUN_DIRECTORY_HINT
 from evenkeel.cli.status_line import status_line
 from evenkeel.report import services
 from evenkeel.report.matrix import format_estimate
@@ -54,7 +55,7 @@ def preview(plan_run: PlanRun) -> int:
 
 def execute(plan_run: PlanRun) -> int:
     """Run the faults, write the report, and return the exit code."""
-    with exit_on_error(OSError, hint="; name another place for the report with --run-dir"):
+    with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
         writer = recording.start_run(plan_run.estimates.snapshot, plan_run.settings)
     plan_run.settings = replace(plan_run.settings, run_directory=str(writer.directory))
     return _conclude(plan_run, writer, *measure(plan_run, writer))

@@ -165,6 +165,7 @@ def join(
         source_runs = [runs.read_run(file) for file in files]
         directory = out or runs.new_run_directory()
         run = merge.join(source_runs, runs.id_for_directory(directory))
+        runs.check_directory(directory)
         private_files.make_directory(directory)
         for file, part in zip(files, source_runs, strict=True):
             for name in runs.sample_files(part, file.parent):

@@ -10,6 +10,8 @@ import typer
 from evenkeel.base.wording import printable
 from evenkeel.cli.output import exit_on_error
 
+RUN_DIRECTORY_HINT = "; name another place for the report with --run-dir"
+
 
 def run_directory(requested: Path | None) -> Path:
     """Return the directory of `--run-dir`, or else create a new one among the runs, or exit with an error."""

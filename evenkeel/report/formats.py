@@ -7,13 +7,14 @@ on request).
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 
 from evenkeel.base.confidentiality import private_files
 from evenkeel.base.result.model import Run
 from evenkeel.report import allure, html, junit, markdown, timeline
 from evenkeel.report.exchange import csv, openmetrics, openreports, sarif
-from evenkeel.report.runs import write_atomically
+from evenkeel.report.runs import NoRunError, read_file, write_atomically
 
 Writer = Callable[[Run, Path, str], Path]
 """A function that writes a run's report into a directory. Its last argument is the SHA-256 of run.json."""
@@ -27,16 +28,20 @@ def _file_writer(name: str, render: Callable[[Run], str]) -> Writer:
     return lambda run, directory, _: write_atomically(directory / name, render(run).encode())
 
 
-def _directory_writer(name: str, render: Callable[[Run], dict[str, bytes]], stale: str) -> Writer:
-    """Return a writer for a directory of files. It deletes outdated files that match the glob `stale`."""
+def _directory_writer(name: str, render: Callable[[Run], dict[str, bytes]], signature: bytes) -> Writer:
+    """Return a writer for a directory of files.
+
+    The writer deletes the files of earlier renderings, which contain `signature`. It keeps the files of other programs.
+    """
 
     def write(run: Run, directory: Path, _: str) -> Path:
         target = directory / name
         files = render(run)
         private_files.make_directory(target)
-        for old in target.glob(stale):
-            if old.name not in files:
-                old.unlink()
+        for old in target.iterdir():
+            with suppress(NoRunError):  # what can't be read is not a file that this writer made
+                if old.name not in files and signature in read_file(old):
+                    old.unlink()
         for file, content in files.items():
             write_atomically(target / file, content)
         return target
@@ -48,8 +53,8 @@ FORMATS: dict[str, Writer] = {
     "html": _write_html,
     "junit": _file_writer("junit.xml", junit.render),
     "markdown": _file_writer("summary.md", markdown.render),
-    "allure": _directory_writer("allure-results", allure.render, "*-result.json"),
-    "svg": _directory_writer("faults", timeline.render, "*.svg"),
+    "allure": _directory_writer("allure-results", allure.render, allure.SIGNATURE),
+    "svg": _directory_writer("faults", timeline.render, timeline.SIGNATURE),
 }
 EXPORT_FORMATS: dict[str, Writer] = {
     "sarif": _file_writer("evenkeel.sarif", sarif.render),

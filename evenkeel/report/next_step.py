@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from collections.abc import Sequence
 
-from evenkeel.base.result.model import ENVIRONMENT_LAYER, TESTS_LAYER, Run, State, Verdict
+from evenkeel.base.result.model import ENVIRONMENT_LAYER, TESTS_LAYER, Control, Run, State, Verdict
 from evenkeel.report import environments, wording
 from evenkeel.report.environments import rows_of
+
+_TEAMS_OWN_CONTROL = re.compile(r"[A-Z]+-9\d\d")  # `evenkeel explain` knows only the built-in controls
 
 
 def describe(runs: Sequence[Run]) -> str:
@@ -32,14 +35,12 @@ def describe(runs: Sequence[Run]) -> str:
     )
     if path_arguments and any(cause.patch for cause in root_causes):
         return f"`evenkeel fix {path_arguments}` shows the changes as a diff."
-    if failed := [failure.control for failure in environments.failures(runs) if failure.control.layer != TESTS_LAYER]:
+    if failed := [failure.control for failure in environments.failures(runs) if _can_be_explained(failure.control)]:
         return f"`evenkeel explain {failed[0].id}` says why it matters, and what to do."
     has_failed = any(gating_run.summary.verdict is Verdict.FAIL for gating_run in runs)
     if has_failed or not any(map(environments.has_evaluated_services, runs)):
         return ""
-    if unknown := [
-        control for control in wording.failed_or_unknown(run) if control.layer not in (TESTS_LAYER, ENVIRONMENT_LAYER)
-    ]:
+    if unknown := [control for control in wording.failed_or_unknown(run) if _can_be_explained(control)]:
         return f"`evenkeel explain {unknown[0].id}` says what it needs."
     if run.cluster.part:
         return ""  # --owner or --namespace narrowed the run, and the other steps are about the whole input
@@ -50,3 +51,7 @@ def describe(runs: Sequence[Run]) -> str:
     if run.experiments or run.loads:
         return "`evenkeel report history` shows how the results change."
     return "`evenkeel prove` tests these estimates on the cluster."
+
+
+def _can_be_explained(control: Control) -> bool:
+    return control.layer not in (TESTS_LAYER, ENVIRONMENT_LAYER) and not _TEAMS_OWN_CONTROL.fullmatch(control.id)

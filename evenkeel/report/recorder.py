@@ -87,7 +87,7 @@ def start(config: pytest.Config) -> None:
         raise pytest.UsageError(f"--since {since}: {error}") from error
     except OSError as error:
         raise pytest.UsageError(
-            f"--run-dir {directory}: {error.strerror or error}; choose a directory that you can write to"
+            f"--run-dir {directory}: {error.strerror or error}; choose a new directory that you can write to"
         ) from error
 
 

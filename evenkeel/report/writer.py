@@ -35,15 +35,18 @@ class RunWriter:
 
         Raises:
             NoRunError: `since` names no run.
-            OSError: The directory can't be created.
+            OSError: The directory can't be created, or the run would replace files that are not from a run.
         """
         self._started_monotonic = time.monotonic()
         self.directory = None if directory is None else directory.absolute()
         self._since = None if since is None else runs.read_run(runs.find_run_file(since))
         self._replaced: Run | None = None  # the run that was in the directory before
+        self._replaced_content: bytes | None = None  # its run.json, whose digest is in its reports
         if self.directory is not None:
+            runs.check_directory(self.directory)
             with suppress(runs.NoRunError):
-                self._replaced = runs.read_run(self.directory / runs.RUN_FILE)
+                self._replaced_content = runs.read_file(self.directory / runs.RUN_FILE)
+                self._replaced = runs.decode_run(self._replaced_content, runs.RUN_FILE, Run)
             private_files.make_directory(self.directory)
         self.run = Run(
             id=runs.new_id() if self.directory is None else runs.id_for_directory(self.directory),
@@ -112,8 +115,10 @@ class RunWriter:
         self.render()
 
     def discard(self) -> None:
-        """Delete the files of a run that was rejected before it began."""
-        if self.directory is not None:
+        """Delete the files of a run that was rejected before it began, and restore the run that it replaced."""
+        if self.directory is not None and self._replaced_content is not None:
+            runs.write_atomically(self.directory / runs.RUN_FILE, self._replaced_content)
+        elif self.directory is not None:
             (self.directory / runs.RUN_FILE).unlink(missing_ok=True)
             with suppress(OSError):  # the user's directory may contain other files
                 self.directory.rmdir()

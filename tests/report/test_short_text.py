@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario
@@ -56,3 +57,11 @@ def test_a_shared_component_that_is_down_is_among_the_worst_rows(run: Run) -> No
 
 def test_names_cannot_emit_terminal_escape_sequences(hostile: Run) -> None:
     assert not {"\x1b", "\u202e"} & set(short_text.render([hostile]))
+
+
+@pytest.mark.parametrize(("control_id", "is_suggested"), [("APP-01", True), ("APP-901", False)])
+def test_explain_is_suggested_only_for_a_built_in_control(example, control_id: str, is_suggested: bool) -> None:
+    run: Run = example()
+    failed = next(control for control in run.controls if control.verdict == "fail")
+    run.controls = [replace(failed, id=control_id)]
+    assert (f"evenkeel explain {control_id}" in short_text.render([run], width=80)) == is_suggested

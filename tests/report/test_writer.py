@@ -1,4 +1,4 @@
-"""Every recorded run is compared with the one before it, and a broken format costs only its own file."""
+"""A run is compared with the one before it and replaces only that one. A broken format costs only its own file."""
 
 from __future__ import annotations
 
@@ -9,6 +9,8 @@ import pytest
 from evenkeel.base.result.model import Origin, State
 from evenkeel.report import formats, runs
 from evenkeel.report.writer import RunHeader, RunWriter
+from tests.report.example_run import example
+from tests.sources.files import write
 
 
 def finished(directory: Path, started: str, cluster: str = "prod") -> RunWriter:
@@ -34,3 +36,43 @@ def test_a_broken_format_does_not_keep_the_others_from_being_written(
     writer = finished(tmp_path, "2026-01-31T09:30:00.000Z")
     assert writer.errors == ["html could not be written: ZeroDivisionError: division by zero"]
     assert (tmp_path / "summary.md").is_file()
+
+
+def test_the_known_names_are_those_that_a_run_writes(tmp_path: Path) -> None:
+    finished(tmp_path, "2026-01-31T09:30:00.000Z")
+    assert {path.name for path in tmp_path.iterdir()} == {runs.RUN_FILE, *runs.REPORT_NAMES}
+
+
+@pytest.mark.parametrize("name", ["run.json", "junit.xml", "summary.md", "allure-results/categories.json"])
+def test_a_run_does_not_replace_the_file_of_another_program(tmp_path: Path, name: str) -> None:
+    write(tmp_path, {name: "{}"})
+    with pytest.raises(FileExistsError):
+        finished(tmp_path, "2026-01-31T09:30:00.000Z")
+    assert (tmp_path / name).read_text() == "{}"
+
+
+def test_a_run_may_replace_the_summary_of_several_environments(tmp_path: Path) -> None:
+    finished(tmp_path / "staging", "2026-01-30T09:30:00.000Z")
+    write(tmp_path, {"summary.md": "staging"})
+    assert finished(tmp_path, "2026-01-31T09:30:00.000Z").errors == []
+
+
+def test_a_later_run_deletes_only_the_outdated_files_of_evenkeel(tmp_path: Path) -> None:
+    earlier = RunWriter(tmp_path, Origin())
+    earlier.run = example()
+    earlier.finish(State.FINISHED, 0)
+    assert list(tmp_path.glob("faults/*.svg"))
+    others = {"faults/01-diagram.svg": "<svg/>", "allure-results/a-result.json": "{}"}
+    write(tmp_path, others)
+    finished(tmp_path, "2026-01-31T09:30:00.000Z")
+    left = [*tmp_path.glob("faults/*"), *tmp_path.glob("allure-results/*-result.json")]
+    assert {str(file.relative_to(tmp_path)) for file in left} == others.keys()
+
+
+def test_a_rejected_run_leaves_the_earlier_run_as_it_was(tmp_path: Path) -> None:
+    finished(tmp_path, "2026-01-30T09:30:00.000Z")
+    before = runs.digest(tmp_path / runs.RUN_FILE)
+    rejected = RunWriter(tmp_path, Origin())
+    rejected.save()
+    rejected.discard()
+    assert runs.digest(tmp_path / runs.RUN_FILE) == before

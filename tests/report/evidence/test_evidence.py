@@ -46,6 +46,12 @@ def bundle_file(tmp_path: Path, key: Path) -> Path:
     return tmp_path / "evidence.zip"
 
 
+def test_an_existing_file_is_not_replaced(tmp_path: Path, bundle_file: Path, key: Path) -> None:
+    secret = key.read_bytes()
+    result = CliRunner().invoke(app, ["evidence", str(tmp_path / RUNS[0].id), f"--key={key}", f"--out={key}"])
+    assert (result.exit_code, key.read_bytes()) == (4, secret)
+
+
 def verify(file: Path, *options: str) -> tuple[int, str]:
     result = CliRunner().invoke(app, ["verify", str(file), *options])
     return result.exit_code, result.output
