@@ -15,8 +15,9 @@ from evenkeel.base.result.model import Origin
 from evenkeel.base.result.verdict import EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, worst_exit_code
 from evenkeel.cli import suite_runner
 from evenkeel.cli.output import DelayedProgress, exit_on_error
+from evenkeel.cli.report_paths import RUN_DIRECTORY_HINT
 from evenkeel.cli.suite_runner import AuditResult
-from evenkeel.report import runs
+from evenkeel.report import overwriting, runs
 from evenkeel.report.stash import ORIGIN_KEY
 from evenkeel.sources.model import Environment
 
@@ -43,6 +44,9 @@ def audit_all(
 
     With several environments, each run is in a subdirectory of `run_dir`. `named` records the environment's name in it.
     """
+    if run_dir and len(environments) > 1:
+        with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
+            overwriting.check_for_several_runs(run_dir)
     progress = DelayedProgress()
     results = []
     plugins: list[object] = []
@@ -80,7 +84,7 @@ def write_summary(results: Sequence[AuditResult], run_dir: Path) -> None:
 
     if recorded := [result.run for result in results if result.run is not None]:
         with exit_on_error(OSError):
-            runs.write_atomically(run_dir / "summary.md", markdown.render_environments(recorded).encode())
+            runs.write_atomically(run_dir / overwriting.SUMMARY, markdown.render_environments(recorded).encode())
 
 
 def exit_code(results: Sequence[AuditResult]) -> int:

@@ -56,7 +56,7 @@ def run_faults(
     from evenkeel.chaos.experiment import runner
     from evenkeel.chaos.safety import interrupt
     from evenkeel.cli.chaos_text import plan_text, result_text
-    from evenkeel.report import runs, services
+    from evenkeel.report import overwriting, services
 
     ids = options.split_list(faults or (), "--fault")
     if leader:
@@ -66,7 +66,7 @@ def run_faults(
         settings = msgspec.structs.replace(settings, leader=leader)
     if settings.run_directory:  # the report is written last, when it is too late to choose another directory
         with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
-            runs.check_directory(Path(settings.run_directory))
+            overwriting.check(Path(settings.run_directory))
     results = []
     with experiment_session(settings, ids, allowed=settings.allow_disruption and not dry_run):
         if dry_run:

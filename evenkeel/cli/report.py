@@ -157,15 +157,17 @@ def join(
     The exit code is the worst of the runs, or 1 if one did not end.
     """
     from evenkeel.cli.audit_output import summary
-    from evenkeel.report import merge
+    from evenkeel.report import merge, overwriting
     from evenkeel.report.formats import FORMATS
 
     with exit_on_error(runs.NoRunError, merge.JoinError, OSError, hint=OUTPUT_PATH_HINT):
         files = [runs.find_run_file(part) for part in parts]
         source_runs = [runs.read_run(file) for file in files]
+        if out and out.resolve() in (file.resolve().parent for file in files):
+            exit_with_error(f"--out {out}: the joined run would replace one of its parts{OUTPUT_PATH_HINT}")
         directory = out or runs.new_run_directory()
         run = merge.join(source_runs, runs.id_for_directory(directory))
-        runs.check_directory(directory)
+        overwriting.check(directory)
         private_files.make_directory(directory)
         for file, part in zip(files, source_runs, strict=True):
             for name in runs.sample_files(part, file.parent):

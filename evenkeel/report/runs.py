@@ -7,7 +7,6 @@ The base directory is `$EVENKEEL_RUNS` if set, or else `reports/runs` in the che
 
 from __future__ import annotations
 
-import errno
 import hashlib
 import os
 import re
@@ -30,7 +29,6 @@ from evenkeel.base.result.plan import PlanResult
 RUNS_DIRECTORY_ENV_VAR = "EVENKEEL_RUNS"
 LATEST_LINK_NAME = "latest"
 RUN_FILE = "run.json"
-REPORT_NAMES = ("report.html", "junit.xml", "summary.md", "allure-results", "faults")  # of `formats.FORMATS`
 MAX_RUNS_SEARCHED = 200  # how many sibling runs are searched for a comparable one
 _ID = re.compile(r"\d{8}T\d{6}Z-[0-9a-f]{4}")
 
@@ -67,25 +65,6 @@ def new_run_directory(base: Path | None = None) -> Path:
         with suppress(FileExistsError):
             directory.mkdir(mode=DIRECTORY_MODE)
             return directory
-
-
-def check_directory(directory: Path) -> None:
-    """Check that a run in this directory would replace nothing except an earlier run.
-
-    The directory may also hold the runs of several environments, with their common summary.
-
-    Raises:
-        FileExistsError: The directory holds no run, but something else has the name of one of a run's files.
-    """
-    paths = [directory / name for name in (RUN_FILE, *REPORT_NAMES)]
-    taken = [path for path in paths if path.is_file() or (path.is_dir() and any(path.iterdir()))]
-    if not taken:
-        return
-    for file in (directory / RUN_FILE, *directory.glob(f"*/{RUN_FILE}")):
-        with suppress(NoRunError):
-            read_header(file)
-            return
-    raise FileExistsError(errno.EEXIST, f"its {taken[0].name} is not from a run, and would be replaced", str(directory))
 
 
 def directory_name(name: str) -> str:

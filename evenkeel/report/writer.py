@@ -15,7 +15,7 @@ from evenkeel.base.confidentiality import private_files
 from evenkeel.base.installation.version import own_version
 from evenkeel.base.result.model import Cluster, Origin, Profile, Run, State, Tool, add_seconds, timestamp
 from evenkeel.base.result.verdict import summarize
-from evenkeel.report import changes, runs
+from evenkeel.report import changes, overwriting, runs
 
 
 @dataclass(frozen=True)
@@ -43,7 +43,7 @@ class RunWriter:
         self._replaced: Run | None = None  # the run that was in the directory before
         self._replaced_content: bytes | None = None  # its run.json, whose digest is in its reports
         if self.directory is not None:
-            runs.check_directory(self.directory)
+            overwriting.check(self.directory)
             with suppress(runs.NoRunError):
                 self._replaced_content = runs.read_file(self.directory / runs.RUN_FILE)
                 self._replaced = runs.decode_run(self._replaced_content, runs.RUN_FILE, Run)

@@ -113,7 +113,7 @@ def test_the_tutorial_quotes_real_output(monkeypatch: pytest.MonkeyPatch) -> Non
     assert examples
     for command, quoted in examples:
         output = CliRunner().invoke(build_app([]), shlex.split(command), env={"COLUMNS": "120"}).output
-        for line in filter(None, map(str.strip, quoted.splitlines())):
+        for line in filter(None, (text.strip(" …") for text in quoted.splitlines())):
             assert line in output, f"{command}: {line}"
 
 

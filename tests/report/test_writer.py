@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.result.model import Origin, State
-from evenkeel.report import formats, runs
+from evenkeel.report import formats, overwriting, runs
 from evenkeel.report.writer import RunHeader, RunWriter
 from tests.report.example_run import example
 from tests.sources.files import write
@@ -40,7 +40,7 @@ def test_a_broken_format_does_not_keep_the_others_from_being_written(
 
 def test_the_known_names_are_those_that_a_run_writes(tmp_path: Path) -> None:
     finished(tmp_path, "2026-01-31T09:30:00.000Z")
-    assert {path.name for path in tmp_path.iterdir()} == {runs.RUN_FILE, *runs.REPORT_NAMES}
+    assert {path.name for path in tmp_path.iterdir()} == set(overwriting.FILES_OF_A_RUN)
 
 
 @pytest.mark.parametrize("name", ["run.json", "junit.xml", "summary.md", "allure-results/categories.json"])
