@@ -6,6 +6,7 @@ import json
 import subprocess
 import sys
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -21,8 +22,8 @@ IMPOSSIBLE = {
 }
 FAULTS = (
     *("pod-kill:kill", "api-server-kill:any", "etcd-member-kill:leader", "master-power-cut:leader"),
-    *("node-power-cut:worker", "kubelet-stop:runtime", "partition:leader", "bad-link:loss", "clock-skew:leader-ahead"),
-    *("process-freeze:any", "pod-cut-off:any"),
+    *("node-power-cut:worker", "kubelet-stop:runtime", "partition:leader", "bad-link:latency"),
+    *("clock-skew:leader-ahead", "process-freeze:any", "pod-cut-off:any"),
 )
 KILLED = [("master-power-cut", "leader"), ("kubelet-stop", "kubelet"), ("partition", "leader"), ("node-drain", "")]
 HEALTHY_WITHIN_S = 60.0
@@ -33,18 +34,34 @@ def test_all_but_two_faults_are_supported(kind: Cluster) -> None:
     assert {fault.name.split()[0] for fault in found if not fault.possible} == IMPOSSIBLE.keys()
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_fault_is_verified_survived_and_rolled_back(kind: Cluster, tmp_path: Path, fault: str) -> None:
+def inject(kind: Cluster, fault: str, directory: Path) -> dict[str, Any]:
+    """Run FAULT:TARGET, assert that it took effect and left nothing behind, and return its result."""
     before = killing.steady(kind)
     name, _, target = fault.partition(":")
     command = ["prove", "--fault", name, "--target", target, "--cluster=kind", f"--context={kind.context}"]
-    command += ["--allow-disruption", "--accept-outage", "--run-dir", str(tmp_path), "--output=json"]
+    command += ["--allow-disruption", "--accept-outage", "--run-dir", str(directory), "--output=json"]
     done = subprocess.run([sys.executable, "-m", "evenkeel", *command], capture_output=True, text=True, check=False)
-    [result] = json.loads(done.stdout)
+    results: list[dict[str, Any]] = json.loads(done.stdout)
+    [result] = results
     assert result["proof"]["proven"], result["reason"]
-    assert result["verdict"] == "pass", result["reason"]
     killing.steady(kind)
     assert condition.left(kind, before) == []
+    return result
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_fault_is_verified_survived_and_rolled_back(kind: Cluster, tmp_path: Path, fault: str) -> None:
+    result = inject(kind, fault, tmp_path)
+    assert result["verdict"] == "pass", result["reason"]
+
+
+def test_packet_loss_fails_too_many_requests_because_a_service_does_not_retry(kind: Cluster, tmp_path: Path) -> None:
+    """A lost packet of a handshake is sent again after a second, when the request has already timed out."""
+    result = inject(kind, "bad-link:loss", tmp_path)
+    failed = [check["name"] for check in result["checks"] if check["verdict"] == "fail"]
+    assert result["verdict"] == "fail", result["reason"]
+    assert failed
+    assert all(name.endswith("-failed-percent") for name in failed), result["reason"]
 
 
 @pytest.mark.parametrize("plan", list(killing.plans(len(KILLED), 2, KILLED)), ids=lambda plan: plan.experiment)

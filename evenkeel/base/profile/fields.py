@@ -26,6 +26,7 @@ from evenkeel.base.result.dependency_outcomes import Recovery, Response
 from evenkeel.base.result.matrix import STANDARD_TIER, Scenario, Strength
 
 MAX_LOCUST_USERS = 500
+DEFAULT_REQUEST_LIMITS = {"failed-percent": 2.0, "p99": 1.0}  # in percent and in seconds
 
 NonNegativeInt = Annotated[int, Meta(ge=0)]
 NonNegativeFloat = Annotated[float, Meta(ge=0)]
@@ -539,7 +540,10 @@ class Profile(Section, frozen=True):
     recovery_budget_s: PositiveFloat = 5.0
     """The default recovery objective: the longest allowed outage where `budgets` has no entry."""
     budgets: Mapping[str, Mapping[str, NonNegativeFloat]] = {}
-    """The recovery objectives in seconds, by fault and target: {F-10: {api-write: 4}}. * means any other target."""
+    """The recovery objectives in seconds, by fault and target: {F-10: {api-write: 4}}. * means any other target.
+
+    For a degraded link or endpoint, `failed-percent` (default: 2) and `p99` (default: 1 s) limit errors and latency.
+    """
     stock_timings: bool = True
     """Whether recovery steps without an entry in `budgets` may take as long as Kubernetes' default settings need.
 
@@ -630,7 +634,12 @@ class Profile(Section, frozen=True):
         return float(by_target.get(target, by_target.get("*", self.recovery_budget_s)))
 
     def budget(self, fault: str, target: str) -> float:
-        """Return the seconds allowed for an outage or recovery step: the objective, or what `stock_timings` allows."""
+        """Return the seconds allowed for an outage or recovery step: the objective, or what `stock_timings` allows.
+
+        For `failed-percent` and `p99`, it returns the allowed percentage of failures, and the latency in seconds.
+        """
+        if target in DEFAULT_REQUEST_LIMITS:  # a limit for outages, such as 75 s, must not be read as 75 %
+            return self.budgets.get(fault, {}).get(target, DEFAULT_REQUEST_LIMITS[target])
         if self._has_objective(fault, target):
             return self.objective(fault, target)
         return max(self.recovery_budget_s, self._stock_limit_s(fault, target))

@@ -13,9 +13,12 @@ import msgspec
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import probe_results
 from evenkeel.chaos.checks.history import History, Probes
+from evenkeel.chaos.faults.fault_checks import OfProbes
+from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
 
 CHECK_NAME = "clients-inside"
+_RANKING = (UNKNOWN, PASS, FAIL)  # among the results of several clients, the last of these wins
 
 
 def targets(history: History, policy: Profile) -> list[Target]:
@@ -32,6 +35,21 @@ def targets(history: History, policy: Profile) -> list[Target]:
     return [worst_result(results) for results in by_name.values()]
 
 
+def checks(history: History, policy: Profile, of_probes: OfProbes) -> list[Check]:
+    """Evaluate a fault's check on the probes of each client, and return the worst result for each check's name.
+
+    As in `targets`, clients on an affected node are ignored, and a client that could not measure ranks last.
+    """
+    by_name: dict[str, list[Check]] = {}
+    for client in history.probes.pods:
+        if client.was_hit:
+            continue
+        record = InjectionRecord.of(history.experiment.fault, policy, client.recording.samples, history.times)
+        for check in of_probes.evaluate(record):
+            by_name.setdefault(check.name, []).append(check)
+    return [max(results, key=lambda check: _RANKING.index(check.verdict)) for results in by_name.values()]
+
+
 def mark_incomplete(target: Target, node: str, problem: str) -> Target:
     """Return `target` as unknown if the client's log has a `problem`, which may hide an outage. A failure is kept."""
     if not problem or target.verdict == FAIL:
@@ -46,9 +64,10 @@ def worst_result(results: Sequence[Target]) -> Target:
     An `unknown` result ranks last, because another probe pod may have measured what one pod could not. But a result
     that was cut short outranks every pass.
     """
-    order = (UNKNOWN, PASS, FAIL)
     alarming = [target for target in results if target.verdict == FAIL or target.cut_short]
-    return max(alarming or results, key=lambda target: (order.index(target.verdict), target.affected_s, target.failed))
+    return max(
+        alarming or results, key=lambda target: (_RANKING.index(target.verdict), target.affected_s, target.failed)
+    )
 
 
 def coverage_checks(probes: Probes) -> list[Check]:

@@ -225,6 +225,8 @@ def _fault_checks(history: History, policy: Profile) -> Iterator[Check]:
             )
         elif isinstance(check, OfProbes) and outside is not None:
             yield from check.evaluate(InjectionRecord.of(history.experiment.fault, policy, outside.samples, times))
+            if check.in_cluster:
+                yield from in_cluster.checks(history, policy, check)
 
 
 def _ends_of_outages(history: History, targets: Sequence[Target]) -> Iterator[RecoveryStep]:

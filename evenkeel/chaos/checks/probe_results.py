@@ -92,7 +92,7 @@ def _target(
         limits.of_probe(policy, target),
         history.clock.format_timestamp,
         stops=target.kind in limits.stopped,
-        cut_short=_cut_short(history, target, samples, measured),
+        cut_short=_cut_short(history, target, samples, measured, is_share_limited=is_share_limited),
     )
     return replace(
         evaluated,
@@ -151,11 +151,14 @@ def evaluate_outage(
     )
 
 
-def _cut_short(history: History, target: config.Target, samples: Sequence[Sample], measured: Outage) -> bool:
+def _cut_short(
+    history: History, target: config.Target, samples: Sequence[Sample], measured: Outage, *, is_share_limited: bool
+) -> bool:
     """Return whether an outage was ended by the rollback or by the end of the measurement, not by a recovery.
 
-    That is so if the probes were still failing at the end, or if an outage was going on when the rollback began. If the
-    cluster was seen to recover before the rollback, only an outage that clearly spans that moment counts.
+    That is so if the probes were still failing at the end, or if an outage was going on when the rollback began. Only
+    an outage that clearly spans that moment counts if the cluster was seen to recover before it, or if scattered
+    failures are expected and judged by their share (`is_share_limited`).
     """
     times = history.times
     if not measured.windows:
@@ -168,8 +171,8 @@ def _cut_short(history: History, target: config.Target, samples: Sequence[Sample
         return True
     if not history.has_rollback:
         return False
-    if history.recovered and target.kind not in history.limits.stopped:
-        # The cluster seemed to have recovered, but failed probes may have arrived after that was concluded.
+    # Even if the cluster seemed to have recovered, failed probes may have arrived after that was concluded.
+    if is_share_limited or (history.recovered and target.kind not in history.limits.stopped):
         return any(
             window.start + ONGOING_OUTAGE_TOLERANCE_S <= times.rollback_started < window.end
             for window in measured.windows

@@ -62,6 +62,7 @@ class OfProbes:
     """A check of the recorded probes. It reads nothing else, so it is repeated when a run is judged again."""
 
     evaluate: Callable[[InjectionRecord], list[Check]]
+    in_cluster: bool = False  # also check the probes from pods in the cluster, and not only those from this machine
 
 
 @dataclass(frozen=True)

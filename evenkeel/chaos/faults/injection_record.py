@@ -68,7 +68,7 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
         return None
 
     def limit(self, name: str) -> float:
-        """Return the policy's time limit `name` for this fault, in seconds."""
+        """Return the policy's limit `name` for this fault, in seconds, or in percent for `failed-percent`."""
         return self.profile.budget(self.fault, name)
 
     def check_recovery(self, target: str) -> Check:

@@ -29,10 +29,11 @@ def test_samples_leave_every_node_port_to_the_users_manifests() -> None:
     assert "nodePort" not in sample_manifests()
 
 
-def test_error_rate_and_latency_limits_do_not_inherit_the_recovery_time_limit() -> None:
+@pytest.mark.parametrize("name", ["kind", "kubeadm", "managed", "edge"])
+def test_error_rate_and_latency_limits_do_not_inherit_the_recovery_time_limit(name: str) -> None:
     """A limit of 75 s for detecting a failed node must not be read as 75 % of failed requests."""
-    assert load("kind").budget("F-18", "failed-percent") < 5
-    assert load("kind").budget("F-18", "p99") < 5
+    assert load(name).budget("F-18", "failed-percent") < 5
+    assert load(name).budget("F-18", "p99") < 5
 
 
 def test_api_write_outage_limit_is_at_most_10_seconds() -> None:

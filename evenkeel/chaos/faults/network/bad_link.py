@@ -73,7 +73,7 @@ class BadLink(Fault):
     disruption = node_failures.NODE_DISRUPTION
     timing = Timing(observe_s=(15, 40), healthy_within_s=60)
     observers = (Steps(node_failures.failure_steps),)
-    checks = (OfProbes(check_errors_and_latency),)
+    checks = (OfProbes(check_errors_and_latency, in_cluster=True),)
     persistence = Persistence()
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
