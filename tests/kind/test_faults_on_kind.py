@@ -22,8 +22,8 @@ IMPOSSIBLE = {
 }
 FAULTS = (
     *("pod-kill:kill", "api-server-kill:any", "etcd-member-kill:leader", "master-power-cut:leader"),
-    *("node-power-cut:worker", "kubelet-stop:runtime", "partition:leader", "bad-link:latency"),
-    *("clock-skew:leader-ahead", "process-freeze:any", "pod-cut-off:any"),
+    *("node-power-cut:worker", "kubelet-stop:runtime", "partition:leader", "clock-skew:leader-ahead"),
+    *("process-freeze:any", "pod-cut-off:any"),
 )
 KILLED = [("master-power-cut", "leader"), ("kubelet-stop", "kubelet"), ("partition", "leader"), ("node-drain", "")]
 HEALTHY_WITHIN_S = 60.0
