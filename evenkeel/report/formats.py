@@ -28,17 +28,17 @@ def _file_writer(name: str, render: Callable[[Run], str]) -> Writer:
     return lambda run, directory, _: write_atomically(directory / name, render(run).encode())
 
 
-def _directory_writer(name: str, render: Callable[[Run], dict[str, bytes]], signature: bytes) -> Writer:
+def _directory_writer(name: str, render: Callable[[Run], dict[str, bytes]], pattern: str, signature: bytes) -> Writer:
     """Return a writer for a directory of files.
 
-    The writer deletes the files of earlier renderings, which contain `signature`. It keeps the files of other programs.
+    The writer deletes the files of earlier renderings, which match the glob `pattern` and contain `signature`.
     """
 
     def write(run: Run, directory: Path, _: str) -> Path:
         target = directory / name
         files = render(run)
         private_files.make_directory(target)
-        for old in target.iterdir():
+        for old in target.glob(pattern):
             with suppress(NoRunError):  # what can't be read is not a file that this writer made
                 if old.name not in files and signature in read_file(old):
                     old.unlink()
@@ -53,8 +53,8 @@ FORMATS: dict[str, Writer] = {
     "html": _write_html,
     "junit": _file_writer("junit.xml", junit.render),
     "markdown": _file_writer("summary.md", markdown.render),
-    "allure": _directory_writer("allure-results", allure.render, allure.SIGNATURE),
-    "svg": _directory_writer("faults", timeline.render, timeline.SIGNATURE),
+    "allure": _directory_writer("allure-results", allure.render, "*-result.json", allure.SIGNATURE),
+    "svg": _directory_writer("faults", timeline.render, "*.svg", timeline.SIGNATURE),
 }
 EXPORT_FORMATS: dict[str, Writer] = {
     "sarif": _file_writer("evenkeel.sarif", sarif.render),

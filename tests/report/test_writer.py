@@ -63,6 +63,7 @@ def test_a_later_run_deletes_only_the_outdated_files_of_evenkeel(tmp_path: Path)
     earlier.finish(State.FINISHED, 0)
     assert list(tmp_path.glob("faults/*.svg"))
     others = {"faults/01-diagram.svg": "<svg/>", "allure-results/a-result.json": "{}"}
+    others["faults/postmortem.html"] = next(tmp_path.glob("faults/*.svg")).read_text()
     write(tmp_path, others)
     finished(tmp_path, "2026-01-31T09:30:00.000Z")
     left = [*tmp_path.glob("faults/*"), *tmp_path.glob("allure-results/*-result.json")]
