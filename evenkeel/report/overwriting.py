@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import errno
 from collections.abc import Iterable
+from functools import cache
 from pathlib import Path
 
 import msgspec
@@ -24,7 +25,7 @@ _SOURCES = {
     CHANGES_JSON: (CHANGES_JSON,),
     CHANGES_MARKDOWN: (CHANGES_JSON,),
 }
-"""The glob patterns of the files from which a report may have been rendered. The default is run.json."""
+"""For each report, the glob patterns of the JSON files that show that Evenkeel wrote it. The default is run.json."""
 
 
 class _Document(msgspec.Struct):
@@ -37,13 +38,14 @@ def check(directory: Path, names: Iterable[str] = FILES_OF_A_RUN) -> None:
     Raises:
         FileExistsError: A file that Evenkeel did not write has one of the names.
     """
+    is_from_evenkeel = cache(_is_from_evenkeel)  # most reports share one run.json, which can be large
     for name in names:
         path = directory / name
         if not (path.is_file() or (path.is_dir() and any(path.iterdir()))):
             continue
         sources = (file for pattern in _SOURCES.get(name, (RUN_FILE,)) for file in directory.glob(pattern))
-        if not any(map(_is_from_evenkeel, sources)):
-            raise FileExistsError(errno.EEXIST, f"its {name} is not from a run, and would be replaced", str(directory))
+        if not any(map(is_from_evenkeel, sources)):
+            raise FileExistsError(errno.EEXIST, f"the reports would overwrite your {name}", str(directory))
 
 
 def check_for_several_runs(directory: Path) -> None:
@@ -54,7 +56,7 @@ def check_for_several_runs(directory: Path) -> None:
             earlier run that contradict it.
     """
     if _is_from_evenkeel(directory / RUN_FILE):
-        raise FileExistsError(errno.EEXIST, "it holds a single run, which several cannot replace", str(directory))
+        raise FileExistsError(errno.EEXIST, "it already holds the run of a single environment", str(directory))
     check(directory, [SUMMARY])
 
 

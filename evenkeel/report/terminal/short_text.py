@@ -149,7 +149,7 @@ class _Summary:
             _notes("Fix first", "-", list(map(weaknesses.with_remedy, found.to_fix)), shown=1, wanted=(3, 8)),
             _Section(self._print_environments, len(self.all_runs), shown=2, wanted=(4, 8)),
             _Section(self._print_matrices, len(rows), shown=1, wanted=(3, 5)),
-            _notes("With the change of --if, which the verdict ignores", "-", what_if, shown=1, wanted=(8, 8)),
+            _notes("Preview of --if (it does not change the verdict)", "-", what_if, shown=1, wanted=(8, 8)),
             _notes("Not evaluated", "?", [*gaps, *unknown], shown=1, wanted=(1, 2)),
             _Section(partial(measurements.print_results, first, measured), len(measured), shown=1, wanted=(5, 8)),
             _Section(self._print_fixes, min(len(self.fixes), 5), shown=1, wanted=(2, 3)),
