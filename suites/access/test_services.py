@@ -16,6 +16,7 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import DaemonSet, StatefulSet
 from evenkeel.kube.snapshot.views.operators import possible_owner
+from evenkeel.kube.snapshot.views.services import selects_single_pod
 from evenkeel.kube.unstructured import parse_time
 from evenkeel.model.reachability.hops import endpoints, foreign_pods, port
 from evenkeel.model.simulation.builders.model import request_paths
@@ -70,12 +71,12 @@ def test_selector_and_ports_match_pods(
 def test_two_ready_endpoints(services: Services, expect: Expect) -> None:
     """Each Service with a selector must have at least two distinct ready addresses in its EndpointSlices. With
     publishNotReadyAddresses, the serving addresses are counted. Services whose workloads are all scaled to zero are
-    skipped, and so are those that select one member of a StatefulSet by name.
+    skipped, and so are those that select one member of a StatefulSet by its name or its index.
     """
     for service in services.with_selector():
         workloads = services.workloads(service)
         scaled_to_zero = workloads and all(workload.replicated and workload.replicas == 0 for workload in workloads)
-        if not scaled_to_zero and not services.selects_single_pod(service):
+        if not scaled_to_zero and not selects_single_pod(service):
             addresses = list(services.ready_endpoints(service))
             required = thresholds.MIN_ENDPOINTS
             expect.at_least(service, len(addresses), required, "Ready endpoint(s)", path="endpoints", value=addresses)
@@ -248,7 +249,7 @@ def test_headless_services(workloads: Workloads, services: Services, snapshot: S
     for service in services.with_selector():
         if service.spec.publish_not_ready_addresses:
             message = "sends clients to pods that are not Ready: it has a cluster IP and publishNotReadyAddresses"
-            is_for_members = service.headless or services.selects_single_pod(service)
+            is_for_members = service.headless or selects_single_pod(service)
             if expect(service, is_for_members, message, path=path, value=True, broken=True):
                 backends = services.workloads(service)
                 others = [backend.reference for backend in backends if not isinstance(backend.object, StatefulSet)]

@@ -92,6 +92,12 @@ class StatefulSet(Object):
     status: WorkloadStatus = default_instance(WorkloadStatus)
 
 
+def pod_ordinals(workload: Object | None, count: int) -> range:
+    """Return the numbers of a workload's first `count` pods, from 0 or from a StatefulSet's `ordinals.start`."""
+    start = workload.spec.ordinals.start if isinstance(workload, StatefulSet) and workload.spec.ordinals else 0
+    return range(start, start + count)
+
+
 @Kind("replicasets", "apps")
 class ReplicaSet(Object):
     """A ReplicaSet resource."""

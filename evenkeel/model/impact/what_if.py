@@ -19,7 +19,7 @@ from evenkeel.kube.kinds import by_api
 from evenkeel.kube.kubernetes_yaml import load_documents
 from evenkeel.kube.objects.base import Object, OwnerReference
 from evenkeel.kube.objects.pod import ClaimVolume, Pod, PodStatus, Toleration, Volume
-from evenkeel.kube.objects.workload import StatefulSet
+from evenkeel.kube.objects.workload import StatefulSet, pod_ordinals
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views.eviction import DEFAULT_TOLERATION_S, NODE_FAILURE_TAINTS
 from evenkeel.kube.snapshot.views.usage import cpu_usage
@@ -171,7 +171,7 @@ def _reschedule_pods(
     # A new pod that gets a node takes the status of a Ready old pod, so that it counts as Ready too.
     status = next((pod.status for pod in old_pods if pod.ready), PodStatus())
     random = Random(0)
-    for ordinal in range(owner.replicas):
+    for ordinal in pod_ordinals(workload.object, owner.replicas):
         pod = _new_pod(workload, ordinal)
         claims = tuple(factory.volumes.claim(pod.namespace, name, None) for name in claim_names(pod.spec))
         info = factory.new_pod(owner, pod.labels, pod.spec, claims, None)

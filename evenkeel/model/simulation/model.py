@@ -16,7 +16,7 @@ from evenkeel.kube.objects.cluster import PREREQUISITE_LABEL
 from evenkeel.kube.objects.extension import Webhook
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.policy import PodDisruptionBudget
-from evenkeel.kube.snapshot.views.services import MEMBER_LABELS
+from evenkeel.kube.snapshot.views.services import selects_single_pod
 from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.model.scheduling.pods import Pod, PodInfo, ResourceList
 from evenkeel.model.scheduling.state import ClusterState, NodeInfo
@@ -192,8 +192,7 @@ class Backend:
     @property
     def selects_one_member(self) -> bool:
         """Whether its Services select one pod of a StatefulSet by its name or its index."""
-        selectors = [service.spec.selector or {} for service in self.services]
-        return bool(selectors) and all(MEMBER_LABELS & selector.keys() for selector in selectors)
+        return bool(self.services) and all(selects_single_pod(service) for service in self.services)
 
     @property
     def required(self) -> int:

@@ -182,8 +182,11 @@ def test_a_template_that_an_init_container_renders_for_the_application_is_not_so
     assert edges(DB, manifest("ConfigMap", "web", data={"app.conf": "host: db"}), web) == NEEDS_DB
 
 
-def test_a_list_of_a_stateful_sets_members_needs_the_set_and_not_each_member() -> None:
-    members = [service(name, selector={"statefulset.kubernetes.io/pod-name": name}) for name in ("db-0", "db-1")]
+@pytest.mark.parametrize(
+    ("label", "value"), [("statefulset.kubernetes.io/pod-name", "db-{}"), ("apps.kubernetes.io/pod-index", "{}")]
+)
+def test_a_list_of_a_stateful_sets_members_needs_the_set_and_not_each_member(label: str, value: str) -> None:
+    members = [service(f"db-{index}", selector={"app": "db", label: value.format(index)}) for index in range(2)]
     stateful_set = deployment("db") | {"kind": "StatefulSet"}
     assert edges(stateful_set, *members, deployment("web", {"DB_HOSTS": "db-0,db-1"})) == NEEDS_DB
     assert edges(stateful_set, *members, deployment("web", {"DB_HOST": "db-0"})) == {"web -> db-0 inferred"}

@@ -109,6 +109,17 @@ def test_a_service_for_one_member_is_down_with_that_member(label: str, value: st
 
 
 @pytest.mark.parametrize(
+    ("label", "value"), [("statefulset.kubernetes.io/pod-name", "web-{}"), ("apps.kubernetes.io/pod-index", "{}")]
+)
+def test_the_members_of_a_stateful_set_are_numbered_from_its_first_ordinal(label: str, value: str) -> None:
+    stateful_set, *_ = app("web", 3, kind="StatefulSet")
+    stateful_set["spec"]["ordinals"] = {"start": 1}
+    last = service("web", {"app": "web", label: value.format(3)})
+    cell = estimate("drain", stateful_set, last, live=False)
+    assert (cell.effect, cell.causes[0].object) == ("out", "Service shop/web")
+
+
+@pytest.mark.parametrize(
     ("field", "key"), [("matchExpressions", "kubernetes.io/hostname"), ("matchFields", "metadata.name")]
 )
 def test_manifests_whose_affinity_names_one_node_do_not_survive_that_node(field: str, key: str) -> None:

@@ -24,7 +24,7 @@ from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.merging import undone, value_at
-from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, StatefulSet
+from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, StatefulSet, pod_ordinals
 from evenkeel.kube.rest import TIMEOUT_S, Rest, resource_path, retry_on_conflict
 from evenkeel.kube.snapshot.views.rollout import (
     RolloutBounds,
@@ -133,8 +133,7 @@ def kept_pods(workload: Workload) -> set[str]:
     if not isinstance(workload, StatefulSet) or workload.spec.update_strategy.rolling_update is None:
         return set()
     count = min(workload.spec.update_strategy.rolling_update.partition or 0, desired_replicas(workload))
-    start = workload.spec.ordinals.start if workload.spec.ordinals else 0
-    return {f"{workload.name}-{start + index}" for index in range(count)}
+    return {f"{workload.name}-{ordinal}" for ordinal in pod_ordinals(workload, count)}
 
 
 def read_template(rest: Rest, app: Application) -> dict[str, Any]:

@@ -21,6 +21,11 @@ CONTROLLER_ADDED_LABELS = MEMBER_LABELS | {"pod-template-hash", "controller-revi
 """Labels that controllers add to pods, and that are therefore missing from pod templates."""
 
 
+def selects_single_pod(service: Service) -> bool:
+    """Return whether the Service selects one pod of a StatefulSet by its name or its index."""
+    return not MEMBER_LABELS.isdisjoint(service.spec.selector or ())
+
+
 def namespaces_with_unexposed_workloads(snapshot: Snapshot) -> frozenset[str]:
     """Return the namespaces with a workload, other than a Job or CronJob, that no Service selects."""
     workloads = (w for w in snapshot.derive(all_workloads) if w.kind not in ("Job", "CronJob"))
@@ -76,10 +81,6 @@ class Services(View):
     def ready_endpoint_names(self, service: Service) -> set[str]:
         """Return the pod names of the ready endpoints, or the address for an endpoint without a pod."""
         return {endpoint.name for _, _, endpoint in self._ready(service)}
-
-    def selects_single_pod(self, service: Service) -> bool:
-        """Return whether the Service deliberately selects one pod of a StatefulSet by its name label."""
-        return POD_NAME_LABEL in (service.spec.selector or {})
 
 
 def pod_specs_behind(snapshot: Snapshot, service: Service) -> list[PodSpec]:

@@ -15,7 +15,7 @@ from evenkeel.base.result.matrix import Strength
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Container
 from evenkeel.kube.objects.workload import StatefulSet
-from evenkeel.kube.snapshot.views.services import POD_NAME_LABEL
+from evenkeel.kube.snapshot.views.services import POD_NAME_LABEL, selects_single_pod
 from evenkeel.kube.snapshot.views.software import image_name
 from evenkeel.model.dependencies import addresses, connections, telemetry
 from evenkeel.model.dependencies.addresses import Mention
@@ -176,7 +176,7 @@ def _stateful_sets_of_members(inventory: Inventory, found: Sequence[Address]) ->
     """
     members: dict[str, set[tuple[str, str]]] = defaultdict(set)
     for address in found:
-        if POD_NAME_LABEL in (address.service.spec.selector or ()):
+        if selects_single_pod(address.service):
             for backend in inventory.behind(address.service):
                 members[backend.reference].add(address.service.key)
     return {key: reference for reference, keys in members.items() if len(keys) > 1 for key in keys}

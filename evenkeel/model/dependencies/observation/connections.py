@@ -12,7 +12,7 @@ from evenkeel.kube.objects.networking import Service, ServicePort
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.views import indexes
 from evenkeel.kube.snapshot.views.control_plane import NAMESPACE as SYSTEM_NAMESPACE
-from evenkeel.kube.snapshot.views.services import POD_NAME_LABEL
+from evenkeel.kube.snapshot.views.services import selects_single_pod
 from evenkeel.model.dependencies.detections import Gap
 from evenkeel.model.dependencies.inventory import Component, Inventory
 from evenkeel.model.dependencies.observation.calls import call_edge
@@ -136,7 +136,7 @@ class _Addresses:
             service
             for service in self._inventory.snapshot.list_in_namespace(Service, pod.namespace)
             if indexes.selects(service, pod.labels)
-            and POD_NAME_LABEL not in (service.spec.selector or ())
+            and not selects_single_pod(service)
             and any(_target_port(entry, pod) == port for entry in service.spec.ports or ())
         ]
         return min(

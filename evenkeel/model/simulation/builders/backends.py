@@ -17,7 +17,7 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.kube.snapshot.views import indexes
 from evenkeel.kube.snapshot.views.ports import is_metrics_port_name
-from evenkeel.kube.snapshot.views.services import MEMBER_LABELS, Services, run_time_labels
+from evenkeel.kube.snapshot.views.services import Services, run_time_labels, selects_single_pod
 from evenkeel.kube.snapshot.views.software import image_name
 from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads
 from evenkeel.model.simulation.builders import roles
@@ -200,7 +200,7 @@ def _service_backend(
     owners = list(dict.fromkeys(pod.owner for pod in pods))
     election = declared_election(services, len(pods)) or next(filter(None, map(_election, owners)), None)
     selector = services[0].spec.selector or {}
-    if MEMBER_LABELS & selector.keys():  # no other member can take over from a pod that is selected by name or index
+    if selects_single_pod(services[0]):  # no other member can take over from that pod
         election = None
     unfiltered = [service for service in services if not service.headless and service.spec.publish_not_ready_addresses]
     if len(pods) > 1 and unfiltered:

@@ -19,7 +19,7 @@ from evenkeel.kube.objects.base import Condition, Metadata, OwnerReference
 from evenkeel.kube.objects.cluster import ZONE_LABELS, Node, NodeStatus
 from evenkeel.kube.objects.pod import Pod, PodSpec
 from evenkeel.kube.objects.storage import ClaimSpec
-from evenkeel.kube.objects.workload import StatefulSet
+from evenkeel.kube.objects.workload import StatefulSet, pod_ordinals
 from evenkeel.kube.snapshot.views.services import POD_INDEX_LABEL, POD_NAME_LABEL
 from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads, is_hook
 from evenkeel.model.scheduling import scheduler
@@ -201,7 +201,7 @@ def _place_pods(
     info = factory.new_pod(owner, labels, spec, (), None)
     lifecycle = factory.lifecycle(owner, info, ())
     used: list[NodeInfo] = []
-    for ordinal in range(owner.replicas):
+    for ordinal in pod_ordinals(owner.workload.object if owner.workload else None, owner.replicas):
         name = owner.name if owner.kind == "Pod" else f"{owner.name}-{ordinal}"
         claim_specs = _claim_specs(owner, spec, name)
         node = _node_with_claim(factory, state, owner, claim_specs) or _choose_node(

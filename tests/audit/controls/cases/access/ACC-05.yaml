@@ -33,6 +33,16 @@ cases:
         selector: {statefulset.kubernetes.io/pod-name: db-0}
         ports: [{port: 5432}]
 
+  passes-an-address-for-one-index:
+    add:
+    - apiVersion: v1
+      kind: Service
+      metadata: {name: db-0, namespace: shop}
+      spec:
+        publishNotReadyAddresses: true
+        selector: {app: db, apps.kubernetes.io/pod-index: "0"}
+        ports: [{port: 5432}]
+
   fails-clients-service-publishes:
     change:
       Service shop/db spec.publishNotReadyAddresses: true
