@@ -101,7 +101,7 @@ class Lab(Cluster):
     def external_urls(self) -> ExternalUrls:
         return ExternalUrls(
             app=f"http://127.0.0.1:{layout.HOST_APP_PORT}",
-            prometheus=f"http://127.0.0.1:{layout.HOST_PROMETHEUS_PORT}",
+            prometheus=monitoring.URL,
             control=f"http://127.0.0.1:{layout.HOST_CONTROL_PORT}/alive",
         )
 

@@ -11,11 +11,16 @@ from collections.abc import Sequence
 import msgspec
 import yaml
 
+from evenkeel.base.profile.fields import MonitoringServer
+from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
 from evenkeel.lab import templates
-from evenkeel.lab.layout import FABRIC_ADDRESS, LabHome
+from evenkeel.lab.layout import FABRIC_ADDRESS, HOST_PROMETHEUS_PORT, LabHome
 from evenkeel.lab.machines import fabric
 from evenkeel.lab.machines.processes import start_daemon
 from evenkeel.lab.spec import LabSpec
+
+URL = f"http://127.0.0.1:{HOST_PROMETHEUS_PORT}"
+"""Where the host reaches the lab's Prometheus."""
 
 
 def start(spec: LabSpec) -> None:
@@ -36,6 +41,20 @@ def start(spec: LabSpec) -> None:
         "--log.level=warn",
     ]
     start_daemon(home, argv, {**spec.artifacts.environment(), "GOMAXPROCS": "1", "GOGC": "250"})
+
+
+def scrapes_missing(url: str) -> list[str]:
+    """Return the targets that Prometheus has not scraped successfully, or why it can't list them yet.
+
+    A new Prometheus has no targets for five seconds, and then takes up to one scrape interval to reach each of them.
+    """
+    try:
+        targets = Prometheus(MonitoringServer(url=url)).active_targets()
+    except PrometheusError as error:
+        return [str(error)]
+    if not targets:
+        return ["it has no targets yet"]
+    return [f"{target['scrapeUrl']} is {target['health']}" for target in targets if target["health"] != "up"]
 
 
 def set_scrape_targets(lab: LabHome, namespace: str, addresses: Sequence[str]) -> None:

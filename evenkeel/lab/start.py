@@ -80,7 +80,7 @@ def _is_up(spec: LabSpec) -> bool:
 
 
 def prepare_for_audit(lab: LabHome, progress: Progress) -> None:
-    """Prepare what audits read: take an etcd backup, and wait for the metrics API (two scrapes, ten seconds apart).
+    """Prepare what audits read: take an etcd backup, and wait for the metrics API and for Prometheus' first scrapes.
 
     Raises:
         ClusterError: No lab is running, or a step times out.
@@ -100,11 +100,12 @@ def prepare_for_audit(lab: LabHome, progress: Progress) -> None:
         status = rest.get(f"/apis/batch/v1/namespaces/kube-system/cronjobs/{_BACKUP}", dict).get("status") or {}
         return [] if status.get("lastSuccessfulTime") else ["no Job of it has succeeded yet"]
 
-    progress("waiting for the first backup of etcd and for the metrics API")
+    progress("waiting for the first backup of etcd, the metrics API and Prometheus")
     _wait_for("the API to accept etcd's backup", start_backup)
     _wait_for("the first backup of etcd", backup_missing)
     metrics = f"{_WORKLOADS}/kube-system/deployments/metrics-server"
     _wait_for("the metrics API", lambda: readiness.workload_missing(rest, metrics))
+    _wait_for("Prometheus to scrape every target", lambda: monitoring.scrapes_missing(monitoring.URL))
 
 
 def _create_cluster(spec: LabSpec, progress: Progress) -> None:

@@ -301,6 +301,10 @@ def _check_component_is_scraped(
         expect.uncertain(component, str(error), error.reason.code)
         return
     count = len({target.instance for target in targets if target.job in jobs and target.health == "up"})
+    possibly_up = {target.instance for target in targets if target.job in jobs and target.health in ("up", "unknown")}
+    if count < required <= len(possibly_up):
+        expect.uncertain(component, f"{count} of {required} instances are up, and the others have not been scraped yet")
+        return
     message = (
         f"{count} of {required} instances are scraped by Prometheus and up; scrape jobs checked: {', '.join(jobs)}"
     )

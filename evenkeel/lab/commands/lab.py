@@ -13,11 +13,11 @@ from evenkeel.base.result.verdict import EXIT_FAILED
 from evenkeel.cli.options import Output, one_of
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, print_result, print_stderr
 from evenkeel.kube.clusters.cluster import ClusterError, Unsupported
-from evenkeel.lab import start, state, stop
+from evenkeel.lab import monitoring, start, state, stop
 from evenkeel.lab.artifacts import ArtifactError, prepare
 from evenkeel.lab.commands import systems
 from evenkeel.lab.lab import Lab
-from evenkeel.lab.layout import HOST_APP_PORT, HOST_PROMETHEUS_PORT, Topology
+from evenkeel.lab.layout import HOST_APP_PORT, Topology
 from evenkeel.lab.timings import TIMINGS
 
 app = typer.Typer(
@@ -70,7 +70,7 @@ def up(
         f"{topology.describe()}, Kubernetes {artifacts.kubernetes}"
     )
     print_stderr(f"  export KUBECONFIG={home.kubeconfig}")
-    print_stderr(f"  application http://127.0.0.1:{HOST_APP_PORT}  Prometheus http://127.0.0.1:{HOST_PROMETHEUS_PORT}")
+    print_stderr(f"  application http://127.0.0.1:{HOST_APP_PORT}  Prometheus {monitoring.URL}")
 
 
 @app.command()

@@ -67,6 +67,18 @@ cases:
     change:
       Evidence prometheus data.targets[2]: {job: web, instance: 10.1.0.7:9100, health: unknown, error: "", pool: ""}
     settings: {control_plane: hidden}
+
+  unknown-kubelet-not-scraped-yet:
+    change:
+      Evidence prometheus data.targets[1].health: unknown
+    settings: {control_plane: hidden}
+
+  fails-kubelet-missing-while-the-other-is-not-scraped-yet:
+    change:
+      Evidence prometheus data.targets[1]: {job: kubelet, instance: "10.0.0.1:10250", health: unknown, error: "", pool: ""}
+      Evidence prometheus data.targets[0].health: unknown
+    settings: {control_plane: hidden}
+    finds: kubelet targets 0
 ---
 objects:
 - apiVersion: monitoring.coreos.com/v1
