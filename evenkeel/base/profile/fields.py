@@ -88,6 +88,11 @@ class DisruptionScope(Section, frozen=True):
     """
     accept_outage: tuple[str, ...] = ()
     """Globs of namespace/name: Services and workloads whose last Ready pod a fault may hit."""
+    disposable_data: tuple[str, ...] = ()
+    """Globs of namespace/name: workloads whose data in memory or in an emptyDir a fault may erase, such as a cache."""
+    nodes: bool = False
+    """Whether `evenkeel prove` plans faults on nodes and zones, which hit other namespaces too, without `--scenario`.
+    It always does on a cluster that Evenkeel created."""
 
 
 class Stop(Section, frozen=True):
