@@ -1,5 +1,6 @@
 """Keeps credentials out of messages, and keeps cluster data away from other users of the machine.
 
-Callers pass URLs and the output of other programs through `redact` before they show or store them. They write
-confidential files with `private_files`, so that only the owner can read them. Read `redact.py` first.
+Text from an application or from a user's code goes through `free_text`, which by default shows none of it. URLs, and
+the messages of Kubernetes and of tools, go through `redact`. Confidential files are written with `private_files`, so
+that only the owner can read them. Read `free_text.py` first.
 """
