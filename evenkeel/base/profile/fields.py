@@ -590,9 +590,9 @@ class Profile(Section, frozen=True):
     fail_on_advice: bool = False
     """Whether `evenkeel prove` also fails for an undeclared dependency, a start that waits for one, or a long
     timeout."""
-    quote_logs: bool = True
-    """Whether a weakness quotes a few new log lines and Events of its service. What looks like a credential is hidden,
-    but other private data is not."""
+    quote_logs: bool | None = None
+    """Whether reports and the terminal quote logs, Events and the messages of exceptions, which can hold any secret.
+    By default they do so only on a cluster that Evenkeel created, and otherwise the text goes to a private file."""
     objectives: tuple[Objective, ...] = ()
     inside: tuple[InClusterProbeKind, ...] = get_args(InClusterProbeKind)
     """The kinds of target that Evenkeel's pods probe inside the cluster during a fault. Empty disables the pods."""
