@@ -9,6 +9,7 @@ from __future__ import annotations
 import math
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Sequence
+from enum import Enum, auto
 from http import HTTPStatus
 
 import msgspec
@@ -28,6 +29,16 @@ SERVICE_NAME_LABEL = "kubernetes.io/service-name"
 NON_SERVICE_OWNER_KINDS = ("DaemonSet", "Node", "Job")  # owners whose pods belong to a node, or run to completion
 
 
+class Effect(Enum):
+    """What a fault does to the pods that it hits."""
+
+    NONE = auto()  # they keep running, and only requests fail
+    UNRESPONSIVE = auto()  # they keep running, unless a liveness probe restarts them
+    RESTARTED = auto()  # their processes end, and they keep their volumes
+    STOPPED = auto()  # they are deleted, and have stopped before their replacements start
+    DELETED = auto()
+
+
 class Footprint(msgspec.Struct, frozen=True, kw_only=True):
     """The pods that a fault hits at the same time: all on `nodes`, and those with one of `uids`."""
 
@@ -39,6 +50,8 @@ class Footprint(msgspec.Struct, frozen=True, kw_only=True):
     scaled_down_by: int = 0
     max_nodes: float = math.inf  # the fault picks at most this many of `nodes`
     budgets: Sequence[PodDisruptionBudget] = ()  # honoured, because the pods are evicted
+    effect: Effect = Effect.DELETED
+    once: bool = False  # `max_pods` is the total; otherwise the fault may go on to all the others, as a rollout does
 
     def remaining(self, pods: Iterable[Pod]) -> Footprint:
         """Return this footprint with `max_pods` reduced by the pods that its scale-down has already removed.
