@@ -49,6 +49,9 @@ evenkeel-nightly:
   resource_group: evenkeel # nightly runs never overlap
   script:
     - evenkeel run --cluster=kubeconfig --kubeconfig="$EVENKEEL_KUBECONFIG"
+  after_script:
+    # Roll back what a cancelled or killed run has left.
+    - evenkeel cluster heal --cluster=kubeconfig --kubeconfig="$EVENKEEL_KUBECONFIG"
   artifacts:
     paths: [evenkeel]
     reports: {junit: evenkeel/latest/junit.xml}

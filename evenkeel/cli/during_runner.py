@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import subprocess
 import sys
 import threading
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import IO
 
+import psutil
 from msgspec.structs import replace
 
 from evenkeel.base.result import model
@@ -38,6 +40,7 @@ from evenkeel.chaos.prove.during import HOW_TO_PROBE
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text
 from evenkeel.chaos.safety.interrupt import collected_signals
+from evenkeel.chaos.safety.process import Process
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_result, print_stderr, wrap_to_terminal
 from evenkeel.cli.prove_runner import WRITE_HINT
 from evenkeel.cli.prove_text import REACHABILITY_NOTE
@@ -152,8 +155,8 @@ def run_command(command: str, signals: Sequence[int], stdout: IO[str] | None = N
     """Run `command` in a shell with this process's terminal, and return how it ended.
 
     It is never killed, because an upgrade that is cut off is worse than a late report. `signals` is a list that grows
-    as this process receives signals. The terminal sends Ctrl-C to the command too, and SIGTERM is passed on. After a
-    second signal, the command is left running.
+    as this process receives signals. The terminal sends Ctrl-C to the command too, and SIGTERM is passed on to each
+    of its processes. After a second signal, the command is left running.
     """
     try:
         process = subprocess.Popen(command, shell=True, stdout=stdout)  # noqa: S602 - the user's own command line
@@ -161,16 +164,36 @@ def run_command(command: str, signals: Sequence[int], stdout: IO[str] | None = N
         return Check(name=COMMAND_CHECK, verdict=FAIL, message=f"the command could not be started: {error.strerror}")
     wait_until(lambda: process.poll() is not None or signals)
     if process.poll() is None:
-        if signal.SIGTERM in signals:
-            process.terminate()
         _say("Interrupted: observing until the command ends. Interrupt again to stop waiting for it.")
-        wait_until(lambda: process.poll() is not None or len(signals) > 1)
+        wait_until(lambda: process.poll() is not None or signal.SIGTERM in signals or len(signals) > 1)
+    if process.poll() is None and signal.SIGTERM in signals:
+        tree = _terminate_tree(process.pid)
+        wait_until(lambda: (process.poll() is not None and not any(p.alive for p in tree)) or len(signals) > 1)
     code = process.poll()
     if code is None:
         message = f"the command was still running, as process {process.pid}; its result is not known"
         return Check(name=COMMAND_CHECK, verdict=UNKNOWN, message=message)
     ending = f"was ended by signal {-code}" if code < 0 else f"{'failed' if code else 'ended'} with exit code {code}"
     return Check(name=COMMAND_CHECK, verdict=FAIL if code else PASS, message=f"the command {ending}")
+
+
+def _terminate_tree(pid: int) -> list[Process]:
+    """Send SIGTERM to a process and its descendants, and return them.
+
+    Each is paused first, so that it neither starts a child unseen, nor runs its next command when a child ends.
+    """
+    tree, unvisited = [], [pid]
+    while unvisited:
+        with suppress(psutil.Error, ProcessLookupError):  # it has ended, or is another user's
+            process = psutil.Process(unvisited.pop())
+            tree.append(Process.from_pid(process.pid))
+            process.suspend()
+            unvisited += [child.pid for child in process.children()]
+    for number in (signal.SIGTERM, signal.SIGCONT):
+        for member in tree:
+            with suppress(OSError):
+                os.kill(member.pid, number)
+    return tree
 
 
 def _say(text: str) -> None:

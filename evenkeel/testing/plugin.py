@@ -9,7 +9,7 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Generator, Iterator
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from typing import TYPE_CHECKING
 
 import pytest
@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from evenkeel.testing.api import Chaos
 
 _CHAOS_KEY: pytest.StashKey[Chaos] = pytest.StashKey()
+_CANCELLATION_KEY: pytest.StashKey[ExitStack] = pytest.StashKey()
 _NO_FAULT_PROPERTY = ("evenkeel.under_fault", "no fault was injected")
 
 
@@ -99,10 +100,22 @@ def pytest_load_initial_conftests(early_config: pytest.Config, args: list[str]) 
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Register the marker, and set the policy's `addresses` if no plugin was loaded early enough for that."""
-    if config.getoption("evenkeel_allow_disruption") and early_addresses.EXPORTED_KEY not in config.stash:
-        early_addresses.export(config, config.getoption("evenkeel_policy"))
+    """Register the marker. If disruption is allowed, end with a cancelled CI job, and set the policy's `addresses`."""
+    watching = config.stash[_CANCELLATION_KEY] = ExitStack()
+    config.add_cleanup(watching.close)
+    if config.getoption("evenkeel_allow_disruption"):
+        from evenkeel.chaos.safety.cancellation import ending_with_callers
+
+        watching.enter_context(ending_with_callers())
+        if early_addresses.EXPORTED_KEY not in config.stash:  # no plugin was loaded early enough for that
+            early_addresses.export(config, config.getoption("evenkeel_policy"))
     config.addinivalue_line("markers", marker.HELP)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """Let the fixtures be torn down after Ctrl-C, although that may have ended the shell too."""
+    session.config.stash[_CANCELLATION_KEY].close()
 
 
 def _is_asked_for(config: pytest.Config, option: str) -> bool:

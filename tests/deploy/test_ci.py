@@ -58,6 +58,15 @@ def test_every_command_and_its_options_exist(file: Path) -> None:
         assert_options_exist([word.strip("\"'") for word in command.split() if not word.startswith('"${')])
 
 
+def test_each_template_that_tests_a_cluster_always_ends_with_heal() -> None:
+    step = yaml.safe_load((CI / "github/nightly.yml").read_text())["jobs"]["nightly"]["steps"][-1]
+    assert step["run"] == "evenkeel cluster heal"
+    assert "always()" in step["if"]
+    after = yaml.safe_load((CI / "gitlab.yml").read_text())["evenkeel-nightly"]["after_script"]
+    assert after[-1].startswith("evenkeel cluster heal")
+    assert re.search(r"post \{\s+always \{[^}]+sh 'evenkeel cluster heal", (CI / "Jenkinsfile").read_text())
+
+
 def test_commands_and_options_in_the_chart_exist() -> None:
     program = helm.program()
     for options in ((), (f"--values={EVERYTHING}",)):

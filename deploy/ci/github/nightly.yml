@@ -50,3 +50,6 @@ jobs:
           path: |
             reports/latest/
             reports/history.html
+      - name: Roll back what a cancelled or killed run has left
+        if: ${{ always() && steps.run.outcome != 'skipped' }}
+        run: evenkeel cluster heal

@@ -14,6 +14,9 @@ from types import FrameType
 
 MESSAGE = "interrupted; the running experiment was ended early"
 
+requests_to_end: list[int] = []
+"""The signals by which this process has been asked to end."""
+
 
 @contextmanager
 def track_signals() -> Iterator[Callable[[], bool]]:
@@ -83,12 +86,17 @@ def _handling(handle: Callable[[int, FrameType | None], None]) -> Iterator[None]
 
     An ignored signal stays ignored. Outside the main thread this does nothing, because Python allows no handlers there.
     """
+
+    def note(number: int, frame: FrameType | None) -> None:
+        requests_to_end.append(number)
+        handle(number, frame)
+
     gets_signals = threading.current_thread() is threading.main_thread()
     previous = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM) if gets_signals}
     try:
         for number, handler in previous.items():
             if handler is not signal.SIG_IGN:
-                signal.signal(number, handle)
+                signal.signal(number, note)
         yield
     finally:
         for number, handler in previous.items():

@@ -22,6 +22,7 @@ from evenkeel.chaos.experiment.runner import DISRUPTION_NOT_ALLOWED
 from evenkeel.chaos.faults import catalogue, experiment_file
 from evenkeel.chaos.faults.experiment import TOOLKIT, Experiment, extension, find
 from evenkeel.chaos.result import FAIL, PASS
+from evenkeel.chaos.safety.cancellation import ending_with_callers
 from evenkeel.chaos.toolkit import hypothesis
 from evenkeel.kube import clusters
 
@@ -29,6 +30,7 @@ USAGE_EXIT_CODE = 4
 
 _settings: Settings | None = None  # read once: while the hypothesis is evaluated, KUBECONFIG names a temporary file
 _hypothesis_scope = ExitStack()
+_experiment_scope = ExitStack()
 
 
 def configure_control(experiment: dict[str, Any]) -> None:
@@ -46,11 +48,17 @@ def configure_control(experiment: dict[str, Any]) -> None:
     if refusal or _settings is None:
         sys.stderr.write(f"evenkeel: {refusal}\n")
         raise SystemExit(USAGE_EXIT_CODE)
+    _experiment_scope.enter_context(ending_with_callers())
     with suppress(Exception):  # the hypothesis or the fault reports why the cluster can't be opened
         cluster = _settings.open_cluster()
         # Remember the kubeconfig's path, because $KUBECONFIG changes while the hypothesis is evaluated.
         if _settings.cluster == clusters.BY_KUBECONFIG:
             _settings = msgspec.structs.replace(_settings, kubeconfig=str(cluster.kubeconfig))
+
+
+def cleanup_control() -> None:
+    """Stop watching for a cancelled CI job. Chaos Toolkit calls this hook last."""
+    _experiment_scope.close()
 
 
 def _guard_method(document: dict[str, Any]) -> None:

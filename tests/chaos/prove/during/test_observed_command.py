@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import os
 import signal
+from pathlib import Path
 
 import pytest
 
+from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.result import FAIL, PASS, Result
 from evenkeel.chaos.safety.interrupt import collected_signals
 from evenkeel.cli.during_runner import exit_status, run_command
@@ -28,6 +31,27 @@ def test_sigterm_is_passed_on_to_the_command() -> None:
     with collected_signals() as signals:
         check = run_command("kill -TERM $PPID; exec sleep 30", signals)
     assert check.message == "the command was ended by signal 15"
+
+
+def test_sigterm_reaches_every_process_of_the_command_which_then_may_finish(tmp_path: Path) -> None:
+    upgrade = tmp_path / "upgrade.sh"
+    upgrade.write_text(
+        f'trap "sleep 0.3; touch {tmp_path}/ended; exit" TERM; sleep 30 & kill -TERM {os.getpid()}; wait'
+    )
+    with collected_signals() as signals:
+        check = run_command(f"sh {upgrade} | cat; touch {tmp_path}/next", signals)
+    assert check.verdict is FAIL
+    assert (tmp_path / "ended").exists()
+    assert not (tmp_path / "next").exists()
+
+
+def test_sigterm_after_ctrl_c_is_passed_on_too(tmp_path: Path) -> None:
+    ended = tmp_path / "ended"
+    command = f'trap "touch {ended}" TERM; sleep 30 & kill -TERM $PPID; wait'
+    with collected_signals() as signals:
+        signal.raise_signal(signal.SIGINT)
+        run_command(command, signals)
+    assert wait_until(ended.exists, 10)
 
 
 @pytest.mark.parametrize("arguments", [["--during", "deploy -p hunter2"], ["--during=deploy -p hunter2"]])
