@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
+from contextlib import AbstractContextManager, nullcontext
 from importlib import import_module
 from importlib.metadata import entry_points
 from typing import Annotated, Any
@@ -151,7 +152,8 @@ def main() -> None:
     """Run the command line. Invalid arguments give a one-line error and exit code 4, like all invalid input."""
     _refuse_former_command(sys.argv[1:])
     try:
-        exit_code = build_app(sys.argv[1:] or _words_being_completed())(prog_name="evenkeel", standalone_mode=False)
+        with _ending_with_job(sys.argv[1:]):
+            exit_code = build_app(sys.argv[1:] or _words_being_completed())(prog_name="evenkeel", standalone_mode=False)
     except typer.Abort:
         sys.stderr.write("interrupted\n")
         raise SystemExit(EXIT_ABORTED) from None
@@ -168,6 +170,15 @@ def main() -> None:
             sys.stderr.write(f"ERROR: {' '.join(message().split())} (see {command_path} --help)\n")
         raise SystemExit(EXIT_BAD_INPUT) from None
     raise SystemExit(_upload_runs(int(exit_code or 0)))
+
+
+def _ending_with_job(arguments: list[str]) -> AbstractContextManager[None]:
+    """Return a context in which a command that may disrupt a cluster ends when its CI job is cancelled."""
+    if arguments[:1] not in (["run"], ["prove"]):
+        return nullcontext()
+    from evenkeel.chaos.safety.cancellation import ending_with_callers
+
+    return ending_with_callers()
 
 
 def _upload_runs(code: int) -> int:

@@ -12,6 +12,7 @@ from queue import Empty, SimpleQueue
 from types import TracebackType
 
 from evenkeel.base.timing.clock import since_boot_s
+from evenkeel.chaos.safety.cancellation import environment_outside_job
 from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.watchdog import (
     BEGIN_EXPERIMENT_MESSAGE,
@@ -79,7 +80,7 @@ class Guard:
                 stdout=subprocess.PIPE,
                 stderr=log,
                 cwd=Path(__file__).resolve().parents[3],
-                env={**os.environ, exec_plugin.WORKING_DIRECTORY_ENV_VAR: str(Path.cwd())},
+                env={**environment_outside_job(), exec_plugin.WORKING_DIRECTORY_ENV_VAR: str(Path.cwd())},
                 start_new_session=True,
             )
         threading.Thread(target=self._listen, args=[self._process], name="watchdog-responses", daemon=True).start()

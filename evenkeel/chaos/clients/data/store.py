@@ -25,6 +25,7 @@ from evenkeel.chaos.clients.data.system import (
     display_url,
 )
 from evenkeel.chaos.clients.functions.caller import Caller, describe
+from evenkeel.chaos.safety.cancellation import environment_outside_job
 
 T = TypeVar("T")
 logger = logging.getLogger("evenkeel.data")
@@ -108,6 +109,7 @@ class DataStore:
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.PIPE,
                 text=True,
+                env=environment_outside_job(),
                 start_new_session=True,  # it must survive Ctrl-C
             )
             assert self._cleaner.stdin is not None
