@@ -9,6 +9,7 @@ In every other run it adds one option and imports nothing.
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import TYPE_CHECKING, cast
 
 import pytest
@@ -51,6 +52,10 @@ def pytest_load_initial_conftests(early_config: pytest.Config, args: list[str]) 
 @pytest.hookimpl(tryfirst=True)
 def pytest_configure(config: pytest.Config) -> None:
     """Add the built-in suites to the collected paths. If no path was given, collect only those."""
+    if allure_directory := config.getoption("allure_report_dir", default=None):  # allure-pytest creates it next
+        config.option.evenkeel_new_alluredir = (
+            config.getoption("clean_alluredir") or not Path(allure_directory).exists()
+        )
     if not config.getoption("evenkeel"):
         return
     from evenkeel.audit import suites

@@ -38,7 +38,7 @@ from evenkeel.cli.audit_output import MAX_WIDTH
 from evenkeel.cli.environments import EnvironmentReader
 from evenkeel.cli.output import exit_on_error, print_json, print_stderr
 from evenkeel.cli.report_paths import RUN_DIRECTORY_HINT
-from evenkeel.report import overwriting, runs
+from evenkeel.report import overwriting
 from evenkeel.report.overwriting import CHANGES_JSON, CHANGES_MARKDOWN
 from evenkeel.report.terminal import base_text
 from evenkeel.sources.declared import rendering
@@ -67,8 +67,8 @@ def run(
         result = compare([Path(path) for path in paths], base, reader, arguments, run_dir, suites)
         if run_dir:
             work_tree.make_directory(run_dir, 0o700)  # no audit has made it if no environment was touched
-            runs.write_atomically(run_dir / CHANGES_JSON, msgspec.json.format(msgspec.json.encode(result)))
-            runs.write_atomically(run_dir / CHANGES_MARKDOWN, base_text.markdown(result).encode())
+            CHANGES_JSON.write(run_dir, msgspec.json.format(msgspec.json.encode(result)))
+            CHANGES_MARKDOWN.write(run_dir, base_text.markdown(result).encode())
     _print(result, output)
     evaluated = any(environment.is_known for environment in result.environments if environment.gates)
     return exit_code_for([result.verdict], if_unknown=0, evaluated=evaluated)

@@ -43,16 +43,22 @@ def audit_all(
     """Return the result of each environment, in order. The list ends early at an interruption or a rejected option.
 
     With several environments, each run is in a subdirectory of `run_dir`. `named` records the environment's name in it.
+    They replace the run or the environments that `run_dir` held.
     """
-    if run_dir and len(environments) > 1:
+    directories = [run_dir] * len(environments)
+    replaced: list[Path] = []
+    if run_dir and len(environments) != 1:
+        directories = [run_dir / runs.directory_name(environment.name) for environment in environments]
         with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
-            overwriting.check_for_several_runs(run_dir)
+            overwriting.check(run_dir, [overwriting.RUN, overwriting.SUMMARY])
+            for directory in filter(None, directories):
+                overwriting.check(directory)
+            replaced = overwriting.earlier_environments(run_dir)
     progress = DelayedProgress()
     results = []
     plugins: list[object] = []
-    for number, environment in enumerate(environments, 1):
+    for number, (environment, directory) in enumerate(zip(environments, directories, strict=True), 1):
         progress.show(f"auditing {number} of {len(environments)}: {environment.name}")
-        directory = run_dir / runs.directory_name(environment.name) if run_dir and len(environments) > 1 else run_dir
         name_option = [f"--environment={environment.name}"] if named else []
         result = suite_runner.audit_environment(
             environment, [*options, *name_option], directory, custom_suites, plugins
@@ -62,6 +68,10 @@ def audit_all(
             break
         # The next audit reuses this provenance instead of collecting it again.
         plugins = [_SameOrigin(result.run.origin)]
+    audited = directories[: sum(result.run is not None for result in results)]
+    if run_dir and len(environments) != 1 and (audited or not environments):
+        with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
+            overwriting.remove_run(run_dir, [directory for directory in replaced if directory not in audited])
     return results
 
 
@@ -84,7 +94,7 @@ def write_summary(results: Sequence[AuditResult], run_dir: Path) -> None:
 
     if recorded := [result.run for result in results if result.run is not None]:
         with exit_on_error(OSError):
-            runs.write_atomically(run_dir / overwriting.SUMMARY, markdown.render_environments(recorded).encode())
+            overwriting.SUMMARY.write(run_dir, markdown.render_environments(recorded).encode())
 
 
 def exit_code(results: Sequence[AuditResult]) -> int:

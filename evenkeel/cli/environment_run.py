@@ -167,6 +167,7 @@ class _EnvironmentRun:
         run.profile, run.strict, run.matrix = audit.profile, audit.strict, audit.matrix
         if not self.request.only_suites:
             self._add(audit, "the audit", audit.summary.exit_code or 0)
+        self.writer.save()
         self.writer.mark_as_latest()
         if ignored := on_kind.ignored(self.policy):
             self._note(f"Not used on kind, because they refer to real systems: {', '.join(ignored)}.")

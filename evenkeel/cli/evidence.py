@@ -10,6 +10,7 @@ from typing import Annotated
 
 import typer
 
+from evenkeel.base.confidentiality.private_files import write_atomically
 from evenkeel.base.result.verdict import EXIT_FAILED
 from evenkeel.base.wording import printable
 from evenkeel.cli.output import exit_on_error, exit_with_error
@@ -29,9 +30,9 @@ def make(
     """
     from evenkeel.base.result.model import timestamp
     from evenkeel.report.evidence import bundle
-    from evenkeel.report.runs import NoRunError, find_run_file, write_atomically
+    from evenkeel.report.runs import NoRunError, find_run_file
 
-    if out.exists():
+    if out.exists() or out.is_symlink():
         exit_with_error(f"--out {out}: this file exists; remove it, or name another")
     with exit_on_error(bundle.EvidenceError, NoRunError, OSError, about=f"--out {out}"):
         archive = bundle.create([find_run_file(run) for run in runs], key, by=by, now=timestamp())

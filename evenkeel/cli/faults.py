@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import sys
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import msgspec
 import typer
 
-from evenkeel.base.result.model import Experiment, State
+from evenkeel.base.result.model import State
 from evenkeel.base.result.services import best_by_name, missing
 from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED, exit_code_for
 from evenkeel.cli import options
@@ -24,6 +24,9 @@ from evenkeel.cli.disruption import (
 )
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, print_stderr, wrap_to_terminal
 from evenkeel.cli.report_paths import RUN_DIRECTORY_HINT
+
+if TYPE_CHECKING:
+    from evenkeel.report.writer import RunWriter
 
 
 @with_settings(EXPERIMENT_OPTIONS | options.APP | EDGE_OPTIONS)
@@ -64,7 +67,7 @@ def run_faults(
             exit_with_error(f"--leader does not apply to --target {target}; leave one of them out")
         target = labelled_system.TARGET
         settings = msgspec.structs.replace(settings, leader=leader)
-    if settings.run_directory:  # the report is written last, when it is too late to choose another directory
+    if settings.run_directory:  # before the cluster is contacted
         with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
             overwriting.check(Path(settings.run_directory))
     results = []
@@ -77,6 +80,7 @@ def run_faults(
                 )
             raise typer.Exit(EXIT_NOTHING_EVALUATED if any(plan.refusals for plan in plans) else 0)
         audits = runner.audits_for(settings)
+        writer = _start_run(settings) if settings.run_directory else None
         with interrupt.track_signals() as was_interrupted:
             for experiment_id in ids:
                 results.append(runner.run(experiment_id, settings, target, audits))
@@ -96,13 +100,16 @@ def run_faults(
         print_stderr(f"\n{advice}")
     verdicts = {result.verdict for result in results} | {service.verdict for service in missing(probed)}
     code = exit_code_for(verdicts, interrupted=interrupted)
-    if settings.run_directory:
-        _write_run(settings, results, State.INTERRUPTED if interrupted else State.FINISHED, code)
+    if writer is not None:
+        writer.run.experiments = results
+        with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
+            writer.finish(State.INTERRUPTED if interrupted else State.FINISHED, code)
+        print_stderr(f"Report: {writer.report_path}")
     raise typer.Exit(code)
 
 
-def _write_run(settings: Settings, results: list[Experiment], state: State, code: int) -> None:
-    """Write run.json and the reports beside the histories."""
+def _start_run(settings: Settings) -> RunWriter:
+    """Begin the run in place of an earlier one, whose reports must not stand for it if it is killed."""
     from evenkeel.audit.header import profile_header
     from evenkeel.report import origin
     from evenkeel.report.writer import RunHeader, RunWriter
@@ -112,9 +119,9 @@ def _write_run(settings: Settings, results: list[Experiment], state: State, code
         writer = RunWriter(Path(settings.run_directory), origin.collect())
         facts = {"name": cluster.name, "provider": cluster.provider}
         writer.set_header(RunHeader(facts, profile_header(settings.load_profile())))
-        writer.run.experiments = results
-        writer.finish(state, code)
-    print_stderr(f"Report: {writer.report_path}")
+        writer.save()
+        writer.mark_as_latest()
+    return writer
 
 
 def _wrap_if_terminal(text: str) -> str:

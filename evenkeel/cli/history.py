@@ -53,7 +53,7 @@ def history(
     from rich.console import Console
 
     from evenkeel.report.history import index, page, stores, text, trends, wording
-    from evenkeel.report.runs import NoRunError, base_directory, write_atomically
+    from evenkeel.report.runs import NoRunError, base_directory
 
     try:
         date.fromisoformat(since or "2026-01-01")
@@ -73,8 +73,8 @@ def history(
         text.render(cluster_history, width=min(console.width, 140), color=console.is_terminal, everything=everything)
     )
     if html is not None:
-        with exit_on_error(OSError, about=f"--out {html}"):
-            typer.echo(write_atomically(html, page.render(cluster_history).encode()))
+        with exit_on_error(OSError, about=f"--out {html}", hint="; name another file"):
+            typer.echo(page.SIGNATURE.write_named(html, page.render(cluster_history).encode()))
     if fail_on and (failures := wording.gate_failures(cluster_history, fail_on)):
         print_stderr(f"\n--fail-on {fail_on}: {join_truncated(list(map(wording.trend_name, failures)), between='; ')}")
         raise typer.Exit(EXIT_FAILED)

@@ -23,6 +23,7 @@ from evenkeel.audit import first_policy
 from evenkeel.audit.opening import NO_CLUSTER, InputOptions, open_input, unreadable_files
 from evenkeel.audit.waivers import today
 from evenkeel.base import profile as profiles
+from evenkeel.base.confidentiality import own_files
 from evenkeel.base.inputs import work_tree
 from evenkeel.base.profile import baseline, baseline_runs, policy_file
 from evenkeel.base.profile.acceptance import WEAKNESS_KINDS
@@ -36,7 +37,6 @@ from evenkeel.chaos.safety import interrupt
 from evenkeel.cli import environment_audits, options, suite_runner
 from evenkeel.cli.environments import EnvironmentReader
 from evenkeel.cli.output import exit_with_error, print_stderr
-from evenkeel.report import runs
 from evenkeel.report.wording import count
 from evenkeel.sources.declared import declaration as declarations
 from evenkeel.sources.model import Environment
@@ -315,9 +315,7 @@ def _changed_file(path: Path, text: str) -> Iterator[None]:
 
 
 def _write(path: Path, text: str) -> None:
-    mode = path.stat().st_mode
-    runs.write_atomically(path, text.encode())
-    path.chmod(mode)  # unlike a report, the file is meant to be shared
+    own_files.rewrite(path, text.encode())
 
 
 def _describe_draft(policy: Path, draft: first_policy.Draft) -> Iterator[str]:

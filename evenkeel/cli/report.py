@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shutil
 import webbrowser
 from pathlib import Path
 from typing import Annotated
@@ -14,7 +13,7 @@ from evenkeel.base.inputs import work_tree
 from evenkeel.cli import evidence, history, metrics
 from evenkeel.cli.options import Output, ShowAll, output_option, split_list
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
-from evenkeel.report import runs
+from evenkeel.report import overwriting, runs
 
 app = typer.Typer(name="report", no_args_is_help=True, help="Show, compare and export the results of runs.")
 
@@ -89,11 +88,10 @@ def _write_reports(run: Path | None, formats: list[str], out: Path | None) -> di
         content = runs.read_run(file)
         digest = runs.digest(file)
         directory = out or file.parent
+        overwriting.check(directory, [output for name in formats for output in writers[name].outputs])
         work_tree.make_directory(directory)
         for name in formats:
-            paths[name] = writers[name](content, directory, digest)
-            if out is not None:
-                runs.apply_umask(paths[name])
+            paths[name] = writers[name](content, directory, digest, shared=out is not None)
             typer.echo(paths[name])
     return paths
 
@@ -157,7 +155,7 @@ def join(
     The exit code is the worst of the runs, or 1 if one did not end.
     """
     from evenkeel.cli.audit_output import summary
-    from evenkeel.report import merge, overwriting
+    from evenkeel.report import merge
     from evenkeel.report.formats import FORMATS
 
     with exit_on_error(runs.NoRunError, merge.JoinError, OSError, hint=OUTPUT_PATH_HINT):
@@ -169,9 +167,16 @@ def join(
         run = merge.join(source_runs, runs.id_for_directory(directory))
         overwriting.check(directory)
         private_files.make_directory(directory)
-        for file, part in zip(files, source_runs, strict=True):
-            for name in runs.sample_files(part, file.parent):
-                shutil.copy(file.parent / name, work_tree.resolve(directory / name))
+        parents = {file.parent for file in files}
+        replaced = [old for old in overwriting.earlier_environments(directory) if old.resolve() not in parents]
+        overwriting.remove_run(directory, replaced)
+        measurements = {
+            directory / name: file.parent / name
+            for file, part in zip(files, source_runs, strict=True)
+            for name in runs.sample_files(part, file.parent)
+        }
+        for copy, original in measurements.items():
+            overwriting.MEASUREMENTS.write(copy, runs.read_file(original))
         digest = runs.digest(runs.write_run(run, directory))
         pages = {name: write(run, directory, digest) for name, write in FORMATS.items()}
     typer.echo(f"{summary([run], all_command='The report')} Report: {pages['html']}")

@@ -39,8 +39,6 @@ CATEGORIES = [
 ]
 MAX_FINDINGS = 200
 _UUID_NAMESPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "evenkeel.dev")
-SIGNATURE = b'{"name":"framework","value":"evenkeel"}'
-"""The label that tells Evenkeel's result files from those of other programs."""
 
 
 def render(run: Run) -> dict[str, bytes]:

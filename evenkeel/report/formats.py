@@ -1,64 +1,63 @@
-"""The registry of report formats and their file names.
+"""The registry of report formats.
 
-To add a format, write a renderer and register it in `FORMATS` (written for every run) or in `EXPORT_FORMATS` (written
-on request).
+To add a format, write a renderer, give its file a name and a signature in `overwriting`, and register it in `FORMATS`
+(written for every run) or in `EXPORT_FORMATS` (written on request).
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
 from evenkeel.base.confidentiality import private_files
+from evenkeel.base.inputs import work_tree
 from evenkeel.base.result.model import Run
-from evenkeel.report import allure, html, junit, markdown, timeline
+from evenkeel.report import allure, html, junit, markdown, overwriting, timeline
 from evenkeel.report.exchange import csv, openmetrics, openreports, sarif
-from evenkeel.report.runs import NoRunError, read_file, write_atomically
-
-Writer = Callable[[Run, Path, str], Path]
-"""A function that writes a run's report into a directory. Its last argument is the SHA-256 of run.json."""
+from evenkeel.report.overwriting import Output
 
 
-def _write_html(run: Run, directory: Path, digest: str) -> Path:
-    return write_atomically(directory / "report.html", html.render(run, digest).encode())
+@dataclass(frozen=True)
+class Format:
+    """A report: one file, or the files of one folder. `render` gets the SHA-256 of run.json, and names each file."""
+
+    outputs: Sequence[Output]
+    render: Callable[[Run, str], dict[str, bytes]]
+
+    def __call__(self, run: Run, directory: Path, digest: str, *, shared: bool = False) -> Path:
+        """Write the report in place of an earlier one, and return its path. Only with `shared` may others read it.
+
+        Raises:
+            OSError: A file can't be written, or would replace one that Evenkeel did not write.
+        """
+        first = Path(self.outputs[0].name)
+        folder = directory / first.parent
+        files = {folder / name: content for name, content in self.render(run, digest).items()}
+        work_tree.make_directory(folder, 0o777 if shared else private_files.DIRECTORY_MODE)
+        for output in self.outputs:
+            for old in set(directory.glob(output.name)) - files.keys():
+                output.signature.remove(old)
+            for file in files:
+                if file.match(output.name):
+                    output.signature.write(file, files[file], shared=shared)
+        return directory / first.parts[0]
 
 
-def _file_writer(name: str, render: Callable[[Run], str]) -> Writer:
-    return lambda run, directory, _: write_atomically(directory / name, render(run).encode())
+def _file(output: Output, render: Callable[[Run], str]) -> Format:
+    return Format([output], lambda run, _: {output.name: render(run).encode()})
 
 
-def _directory_writer(name: str, render: Callable[[Run], dict[str, bytes]], pattern: str, signature: bytes) -> Writer:
-    """Return a writer for a directory of files.
-
-    The writer deletes the files of earlier renderings, which match the glob `pattern` and contain `signature`.
-    """
-
-    def write(run: Run, directory: Path, _: str) -> Path:
-        target = directory / name
-        files = render(run)
-        private_files.make_directory(target)
-        for old in target.glob(pattern):
-            with suppress(NoRunError):  # what can't be read is not a file that this writer made
-                if old.name not in files and signature in read_file(old):
-                    old.unlink()
-        for file, content in files.items():
-            write_atomically(target / file, content)
-        return target
-
-    return write
-
-
-FORMATS: dict[str, Writer] = {
-    "html": _write_html,
-    "junit": _file_writer("junit.xml", junit.render),
-    "markdown": _file_writer("summary.md", markdown.render),
-    "allure": _directory_writer("allure-results", allure.render, "*-result.json", allure.SIGNATURE),
-    "svg": _directory_writer("faults", timeline.render, "*.svg", timeline.SIGNATURE),
+FORMATS = {
+    "html": Format([overwriting.HTML], lambda run, digest: {overwriting.HTML.name: html.render(run, digest).encode()}),
+    "junit": _file(overwriting.JUNIT, junit.render),
+    "markdown": _file(overwriting.SUMMARY, markdown.render),
+    "allure": Format(overwriting.ALLURE, lambda run, _: allure.render(run)),
+    "svg": Format([overwriting.TIMELINES], lambda run, _: timeline.render(run)),
 }
-EXPORT_FORMATS: dict[str, Writer] = {
-    "sarif": _file_writer("evenkeel.sarif", sarif.render),
-    "openreports": _file_writer("openreports.yaml", openreports.render),
-    "openmetrics": _file_writer("evenkeel.prom", openmetrics.render),
-    "csv": _file_writer("results.csv", csv.render),
+EXPORT_FORMATS = {
+    "sarif": _file(overwriting.SARIF, sarif.render),
+    "openreports": _file(overwriting.OPENREPORTS, openreports.render),
+    "openmetrics": _file(overwriting.OPENMETRICS, openmetrics.render),
+    "csv": _file(overwriting.CSV, csv.render),
 }

@@ -1,67 +1,122 @@
-"""Decides whether reports may be written into a directory that the user named.
-
-Evenkeel replaces its own earlier reports, and never the files of other programs. A report counts as Evenkeel's if the
-JSON file from which it was rendered is there too.
-"""
+"""Lists the files of a run's directory, and replaces an earlier run there without touching any other file."""
 
 from __future__ import annotations
 
-import errno
-from collections.abc import Iterable
-from functools import cache
+from collections.abc import Collection, Iterable
+from contextlib import suppress
 from pathlib import Path
+from typing import NamedTuple
 
-import msgspec
-
-from evenkeel.report.runs import RUN_FILE, NoRunError, read_file
-
-SUMMARY = "summary.md"
-FILES_OF_A_RUN = (RUN_FILE, "report.html", "junit.xml", SUMMARY, "allure-results", "faults")
-CHANGES_JSON = "changes.json"
-CHANGES_MARKDOWN = "changes.md"
-
-_SOURCES = {
-    SUMMARY: (RUN_FILE, f"*/{RUN_FILE}"),  # the runs of several environments have a common summary
-    CHANGES_JSON: (CHANGES_JSON,),
-    CHANGES_MARKDOWN: (CHANGES_JSON,),
-}
-"""For each report, the glob patterns of the JSON files that show that Evenkeel wrote it. The default is run.json."""
+from evenkeel.base.confidentiality.own_files import Signature
+from evenkeel.base.result.model import Run
+from evenkeel.report import runs
 
 
-class _Document(msgspec.Struct):
-    schema: str
+class Output(NamedTuple):
+    """Files that Evenkeel writes: their name in a run's directory, which may be a glob, and what they contain."""
+
+    name: str
+    signature: Signature
+
+    def write(self, directory: Path, content: bytes, *, shared: bool = False) -> Path:
+        """Write the one file of this name, like `Signature.write`."""
+        return self.signature.write(directory / self.name, content, shared=shared)
 
 
-def check(directory: Path, names: Iterable[str] = FILES_OF_A_RUN) -> None:
-    """Check that writing the files with these names would replace only earlier reports.
+def _output(name: str, pattern: bytes) -> Output:
+    return Output(name, Signature(pattern))
+
+
+# Each pattern must go on matching the files of earlier releases.
+RUN = _output(runs.RUN_FILE, rb'(?s)\A\s*\{.*?"schema":\s*"evenkeel\.run/')
+HTML = _output("report.html", rb"<p>Evenkeel \S* \S+ run <code>[^<]*</code> \S+ made from <code>run\.json</code>")
+JUNIT = _output("junit.xml", rb'\A<\?xml [^>]*>\s*<testsuites name="evenkeel"')
+SUMMARY = _output(  # of one run, or of several environments
+    "summary.md", rb"\A## \S+ (.*\n\n.*\*\*Started\*\* .* \*\*Run\*\* |(?:[A-Z]+ )+ ?\S.*\n\n+    )"
+)
+ALLURE = (
+    _output("allure-results/environment.properties", rb"\ARun=.*\n(.+\n)*Nodes=\d+\n"),
+    _output("allure-results/categories.json", rb'\A\[\{"name":"Controls and faults that failed",'),
+    _output("allure-results/*-result.json", rb'\{"name":"framework","value":"evenkeel"\}'),
+)
+TIMELINES = _output(
+    "faults/*.svg", rb'\A<\?xml [^>]*>\s*(<!-- A timeline by Evenkeel -->|<svg [^>]*"standalone" width="1040")'
+)
+SARIF = _output("evenkeel.sarif", rb'"driver":\s*\{\s*"name":\s*"Evenkeel"')
+OPENREPORTS = _output("openreports.yaml", rb"\AapiVersion: openreports\.io/.*\n(.+\n){1,12}source: evenkeel\n")
+OPENMETRICS = _output("evenkeel.prom", rb"\A# HELP evenkeel_run_info ")
+CSV = _output("results.csv", rb"\Arun,started,cluster,kind,name,part,verdict,seconds,what")
+CHANGES_JSON = _output("changes.json", rb'"schema":\s*"evenkeel\.base/')
+CHANGES_MARKDOWN = _output("changes.md", rb"\A## (PASS|FAIL|UNKNOWN)(:|&#58;) .*\n\n+    ")
+MEASUREMENTS = Signature(rb'\A\{"')
+"""Histories and samples. They count as Evenkeel's only if a run.json beside them names them."""
+
+_OF_EVERY_RUN = (RUN, HTML, JUNIT, SUMMARY, *ALLURE, TIMELINES)
+_ON_REQUEST = (SARIF, OPENREPORTS, OPENMETRICS, CSV, CHANGES_JSON, CHANGES_MARKDOWN)
+_OBSERVATION = (
+    _output("observation.samples.jsonl", rb'\A\{"format":"evenkeel\.samples/|\A\Z'),
+    _output("probe-pods.samples.jsonl", rb'\A\{"format":"evenkeel\.samples/|\A\Z'),
+    Output("observation.history.json.gz", MEASUREMENTS),
+)
+
+
+def check(directory: Path, outputs: Iterable[Output] = (*_OF_EVERY_RUN, *_OBSERVATION)) -> None:
+    """Check, before work begins whose results would be lost, that `outputs` can be written. The default is a run.
 
     Raises:
         FileExistsError: A file that Evenkeel did not write has one of the names.
     """
-    is_from_evenkeel = cache(_is_from_evenkeel)  # most reports share one run.json, which can be large
-    for name in names:
-        path = directory / name
-        if not (path.is_file() or (path.is_dir() and any(path.iterdir()))):
-            continue
-        sources = (file for pattern in _SOURCES.get(name, (RUN_FILE,)) for file in directory.glob(pattern))
-        if not any(map(is_from_evenkeel, sources)):
-            raise FileExistsError(errno.EEXIST, f"the reports would overwrite your {name}", str(directory))
+    for output in outputs:
+        output.signature.check(directory / output.name)
 
 
-def check_for_several_runs(directory: Path) -> None:
-    """Check that the directory can hold a subdirectory for each of several runs, and their common summary.
+def remove(directory: Path, outputs: Iterable[Output]) -> None:
+    """Delete the files of `outputs` that Evenkeel wrote. Raises `OSError`."""
+    for output in outputs:
+        for file in list(directory.glob(output.name)):
+            output.signature.remove(file)
+
+
+def earlier_run(directory: Path) -> Run | None:
+    """Return the run in `directory`, or None if there is no readable one."""
+    try:
+        return runs.read_run(directory / runs.RUN_FILE)
+    except runs.NoRunError:
+        return None
+
+
+def earlier_environments(directory: Path) -> list[Path]:
+    """Return the subdirectories of an audit of several environments, if that is what `directory` holds."""
+    if RUN.signature.matches(directory / RUN.name) or not any(
+        output.signature.matches(directory / output.name) for output in (SUMMARY, CHANGES_JSON)
+    ):
+        return []
+    found = []
+    for file in directory.glob(f"*/{RUN.name}"):
+        with suppress(runs.NoRunError):
+            name = runs.directory_name(runs.read_header(file).cluster.environment)
+            if name == file.parent.name and not file.parent.is_symlink():
+                found.append(file.parent)
+    return found
+
+
+def remove_reports(directory: Path, run: Run | None, environments: Collection[Path] = ()) -> None:
+    """Delete what the replaced `run` or `environments` left in `directory`, except run.json and generated tests.
 
     Raises:
-        FileExistsError: The summary would replace another program's file, or would stand beside the reports of an
-            earlier run that contradict it.
+        OSError: A file can't be deleted.
     """
-    if _is_from_evenkeel(directory / RUN_FILE):
-        raise FileExistsError(errno.EEXIST, "it already holds the run of a single environment", str(directory))
-    check(directory, [SUMMARY])
+    remove(directory, (output for output in (*_OF_EVERY_RUN, *_ON_REQUEST, *_OBSERVATION) if output is not RUN))
+    for name in runs.sample_files(run, directory) if run else ():
+        MEASUREMENTS.remove(directory / name)
+    for environment in environments:
+        remove_run(environment)
+        for folder in ("allure-results", "faults", ""):
+            with suppress(OSError):  # it holds other files
+                (environment / folder).rmdir()
 
 
-def _is_from_evenkeel(file: Path) -> bool:
-    try:
-        return msgspec.json.decode(read_file(file), type=_Document).schema.startswith("evenkeel.")
-    except (NoRunError, msgspec.DecodeError):
-        return False
+def remove_run(directory: Path, environments: Collection[Path] = ()) -> None:
+    """Delete like `remove_reports`, and run.json too."""
+    remove_reports(directory, earlier_run(directory), environments)
+    remove(directory, [RUN])

@@ -20,7 +20,8 @@ from urllib.parse import quote
 
 import msgspec
 
-from evenkeel.base.confidentiality.private_files import DIRECTORY_MODE, FILE_MODE
+from evenkeel.base.confidentiality.private_files import DIRECTORY_MODE
+from evenkeel.base.confidentiality.private_files import write_atomically as write_atomically
 from evenkeel.base.inputs import bounded_file, work_tree
 from evenkeel.base.inputs.limits import MAX_RESPONSE_MIB, MIB
 from evenkeel.base.result.model import Cluster, Matrix, Run, State, Summary, encode
@@ -86,11 +87,12 @@ def id_for_directory(directory: Path) -> str:
 def update_latest_link(directory: Path) -> None:
     """Atomically point the `latest` symlink next to `directory` at it.
 
-    Nothing happens if the user chose the directory's name, or if `latest` exists and is not a symlink.
+    Nothing happens if the user chose the directory's name, or if `latest` exists and is no link to a run.
     """
     directory = directory.absolute()
     latest = directory.parent / LATEST_LINK_NAME
-    if not is_run_directory(directory) or (latest.exists() and not latest.is_symlink()):
+    is_ours = _ID.fullmatch(str(latest.readlink())) if latest.is_symlink() else not latest.exists()
+    if not is_run_directory(directory) or not is_ours:
         return
     temporary_link = directory.parent / f".{LATEST_LINK_NAME}-{secrets.token_hex(4)}"
     temporary_link.symlink_to(directory.name)
@@ -100,32 +102,6 @@ def update_latest_link(directory: Path) -> None:
 def write_run(run: Run, directory: Path, *, durable: bool = False) -> Path:
     """Replace run.json atomically and return its path. With `durable`, the content is also synced to disk."""
     return write_atomically(directory / RUN_FILE, encode(run), durable=durable)
-
-
-def write_atomically(path: Path, content: bytes, *, durable: bool = False) -> Path:
-    """Atomically write a file that only its owner can read, and return its path. A link there is replaced."""
-    partial = path.with_name(f".{path.name}.{secrets.token_hex(4)}.partial")
-    descriptor = work_tree.open_file(partial, os.O_WRONLY | os.O_CREAT | os.O_EXCL, FILE_MODE)
-    try:
-        with os.fdopen(descriptor, "wb") as file:
-            file.write(content)
-            if durable:
-                file.flush()
-                os.fsync(file.fileno())
-        partial.replace(path)
-    except BaseException:
-        partial.unlink(missing_ok=True)
-        raise
-    return path
-
-
-def apply_umask(path: Path) -> None:
-    """Give a file or a directory tree the permissions that the umask allows, so that others may read it."""
-    mask = os.umask(0)
-    os.umask(mask)  # the umask can only be read by setting it
-    for entry in (path, *path.rglob("*")):
-        if not entry.is_symlink():
-            entry.chmod((0o777 if entry.is_dir() else 0o666) & ~mask)
 
 
 def find_run_file(location: Path | None = None) -> Path:

@@ -19,8 +19,6 @@ MIN_LATENCY_S = 0.001  # the ends of the latency scale
 MAX_LATENCY_S = 10.0
 BUCKET_S = 0.25
 MAX_TIME_MARGIN_S = 5.0  # the most that is shown before the injection and after the last event
-SIGNATURE = b"<!-- A timeline by Evenkeel -->"
-"""The comment in fault.svg.j2 that tells Evenkeel's files from other images."""
 
 
 class Event(msgspec.Struct, frozen=True, kw_only=True):

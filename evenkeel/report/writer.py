@@ -16,6 +16,7 @@ from evenkeel.base.installation.version import own_version
 from evenkeel.base.result.model import Cluster, Origin, Profile, Run, State, Tool, add_seconds, timestamp
 from evenkeel.base.result.verdict import summarize
 from evenkeel.report import changes, overwriting, runs
+from evenkeel.report.generated_tests import GeneratedTests
 
 
 @dataclass(frozen=True)
@@ -42,8 +43,12 @@ class RunWriter:
         self._since = None if since is None else runs.read_run(runs.find_run_file(since))
         self._replaced: Run | None = None  # the run that was in the directory before
         self._replaced_content: bytes | None = None  # its run.json, whose digest is in its reports
+        self._replaced_environments: list[Path] = []
+        self._has_replaced = False
+        self._is_new_directory = directory is not None and (runs.is_run_directory(directory) or not directory.exists())
         if self.directory is not None:
             overwriting.check(self.directory)
+            self._replaced_environments = overwriting.earlier_environments(self.directory)
             with suppress(runs.NoRunError):
                 self._replaced_content = runs.read_file(self.directory / runs.RUN_FILE)
                 self._replaced = runs.decode_run(self._replaced_content, runs.RUN_FILE, Run)
@@ -54,6 +59,7 @@ class RunWriter:
             tool=Tool(version=own_version()),
             origin=origin,
         )
+        self._tests = None if self.directory is None else GeneratedTests(self.directory, self._replaced)
         self._page: Path | None = None
         self.errors: list[str] = []  # errors in recording or rendering, each once
 
@@ -77,15 +83,26 @@ class RunWriter:
             self.add_error(f"the run's header does not match the schema of run.json: {error}")
 
     def save(self, exit_code: int | None = None, *, durable: bool = False) -> None:
-        """Summarize the run and write run.json, with `durable` also to the disk itself. Raises `OSError`."""
+        """Summarize the run, and write its tests and run.json, that with `durable` to the disk. Raises `OSError`."""
         summarize(self.run, exit_code)
+        if self._tests is not None:
+            self._tests.write(self.run)
         if self.directory is not None:
             runs.write_run(self.run, self.directory, durable=durable)
 
     def mark_as_latest(self) -> None:
-        """Point the link `latest` at this run. Raises `OSError`."""
+        """Delete the reports of the run that this one replaces, and point the link `latest` here. Raises `OSError`.
+
+        Call this once the run can't be discarded any more, and before anything else is written into its directory.
+        """
         if self.directory is not None:
+            self._remove_replaced()
             runs.update_latest_link(self.directory)
+
+    def _remove_replaced(self) -> None:
+        if self.directory is not None and not self._has_replaced:
+            self._has_replaced = True
+            overwriting.remove_reports(self.directory, self._replaced, self._replaced_environments)
 
     def render(self) -> None:
         """Write the reports of the saved run. A format that fails becomes one of `errors`."""
@@ -111,17 +128,24 @@ class RunWriter:
         self.run.finished = add_seconds(self.run.started, time.monotonic() - self._started_monotonic)
         if (earlier := self._earlier_run()) is not None:
             self.run.diff_from_earlier = changes.diff_runs(earlier, self.run)
+        if self._tests is not None and self.run.plan is not None:  # a run without a plan may be running those tests
+            self._tests.write(self.run)
+            self._tests.remove_others(self.run)
+            notes = [f"{name} is not as Evenkeel wrote it, and was kept." for name in self._tests.edited(self.run)]
+            self.run.plan = msgspec.structs.replace(self.run.plan, notes=[*self.run.plan.notes, *notes])
         self.save(exit_code, durable=True)
+        self._remove_replaced()
         self.render()
 
     def discard(self) -> None:
         """Delete the files of a run that was rejected before it began, and restore the run that it replaced."""
         if self.directory is not None and self._replaced_content is not None:
-            runs.write_atomically(self.directory / runs.RUN_FILE, self._replaced_content)
+            private_files.write_atomically(self.directory / runs.RUN_FILE, self._replaced_content)
         elif self.directory is not None:
             (self.directory / runs.RUN_FILE).unlink(missing_ok=True)
-            with suppress(OSError):  # the user's directory may contain other files
-                self.directory.rmdir()
+            if self._is_new_directory:
+                with suppress(OSError):  # it has got other files since
+                    self.directory.rmdir()
         self.directory = None
 
     def _earlier_run(self) -> Run | None:

@@ -39,7 +39,20 @@ def test_an_audit_replaces_its_own_report_and_no_other_file(repository: Path, op
     assert [exit_code(repository, f"audit . --run-dir=out {options}") for _ in range(2)] == [0, 0]
 
 
-def test_a_run_is_neither_contradicted_by_several_runs_nor_replaced_by_its_join(repository: Path) -> None:
+def test_a_run_is_not_replaced_by_its_join(repository: Path) -> None:
     assert exit_code(repository, "audit . --environment=prod --run-dir=out") == 0
-    assert exit_code(repository, "audit . --run-dir=out") == 4
     assert exit_code(repository, "report join out --out=out") == 4
+
+
+def test_an_audit_leaves_no_run_of_an_environment_that_it_did_not_audit(repository: Path) -> None:
+    def runs_after(options: str) -> set[str]:
+        assert exit_code(repository, f"audit . --run-dir=out {options}") == 0
+        return {file.parent.name for file in repository.glob("out/**/junit.xml")}
+
+    assert exit_code(repository, "audit . --environment=prod --run-dir=out/last-week") == 0
+    assert runs_after("--environment=prod") == {"out", "last-week"}
+    assert runs_after("") == {"prod", "staging", "last-week"}
+    write(repository, {"evenkeel.yaml": POLICY.replace("staging:", "test:"), "out/prod/notes.txt": "mine"})
+    assert runs_after("") == {"prod", "test", "last-week"}
+    assert runs_after("--environment=prod") == {"out", "last-week"}
+    assert [file.name for file in repository.glob("out/prod/*")] == ["notes.txt"]

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.result.model import Origin, State
-from evenkeel.report import formats, overwriting, runs
+from evenkeel.report import formats, runs
 from evenkeel.report.writer import RunHeader, RunWriter
 from tests.report.example_run import example
 from tests.sources.files import write
@@ -38,23 +38,12 @@ def test_a_broken_format_does_not_keep_the_others_from_being_written(
     assert (tmp_path / "summary.md").is_file()
 
 
-def test_the_known_names_are_those_that_a_run_writes(tmp_path: Path) -> None:
-    finished(tmp_path, "2026-01-31T09:30:00.000Z")
-    assert {path.name for path in tmp_path.iterdir()} == set(overwriting.FILES_OF_A_RUN)
-
-
 @pytest.mark.parametrize("name", ["run.json", "junit.xml", "summary.md", "allure-results/categories.json"])
 def test_a_run_does_not_replace_the_file_of_another_program(tmp_path: Path, name: str) -> None:
     write(tmp_path, {name: "{}"})
     with pytest.raises(FileExistsError):
         finished(tmp_path, "2026-01-31T09:30:00.000Z")
     assert (tmp_path / name).read_text() == "{}"
-
-
-def test_a_run_may_replace_the_summary_of_several_environments(tmp_path: Path) -> None:
-    finished(tmp_path / "staging", "2026-01-30T09:30:00.000Z")
-    write(tmp_path, {"summary.md": "staging"})
-    assert finished(tmp_path, "2026-01-31T09:30:00.000Z").errors == []
 
 
 def test_a_later_run_deletes_only_the_outdated_files_of_evenkeel(tmp_path: Path) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import secrets
 import stat
 from pathlib import Path
 
@@ -32,3 +33,23 @@ def write(path: Path, content: bytes) -> None:
         if stat.S_ISREG(os.fstat(descriptor).st_mode):  # never change the mode of /dev/null
             os.fchmod(descriptor, FILE_MODE)
         file.write(content)
+
+
+def write_atomically(path: Path, content: bytes, *, durable: bool = False, mode: int = FILE_MODE) -> Path:
+    """Replace whatever is at `path` by a new file, and return the path. With `durable`, sync it to disk first.
+
+    Where the user chose the path, use `own_files`.
+    """
+    partial = path.with_name(f".{path.name}.{secrets.token_hex(4)}.partial")
+    descriptor = work_tree.open_file(partial, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
+    try:
+        with os.fdopen(descriptor, "wb") as file:
+            file.write(content)
+            if durable:
+                file.flush()
+                os.fsync(file.fileno())
+        partial.replace(path)
+    except BaseException:
+        partial.unlink(missing_ok=True)
+        raise
+    return path

@@ -15,7 +15,8 @@ from typing import Literal
 import msgspec
 import yaml
 
-from evenkeel.base.inputs import bounded_file, bounded_yaml, work_tree
+from evenkeel.base.confidentiality import own_files
+from evenkeel.base.inputs import bounded_file, bounded_yaml
 from evenkeel.base.inputs.limits import MIB
 from evenkeel.base.profile.fields import MeasuredDependency, Profile
 from evenkeel.base.profile.section import ProfileError, Section
@@ -142,13 +143,8 @@ def record(path: Path, outcomes: Sequence[DependencyOutcome], date: datetime.dat
         return False
     entries = merge(read(path), outcomes, date or datetime.datetime.now(datetime.UTC).date())
     document = msgspec.json.decode(msgspec.json.encode(_Document(1, tuple(entries))))
-    staged = path.with_name(f".{path.name}.{os.getpid()}")
     try:
-        with os.fdopen(
-            work_tree.open_file(staged, os.O_WRONLY | os.O_CREAT | os.O_EXCL), "w", encoding="utf-8"
-        ) as file:
-            file.write(HEADER + yaml.safe_dump(document, sort_keys=False, width=120))
-        staged.replace(path)  # atomic, and it does not follow a link
+        own_files.rewrite(path, (HEADER + yaml.safe_dump(document, sort_keys=False, width=120)).encode())
     except OSError as error:
         raise ProfileError(f"{path} can't be written: {error.strerror}; name another with --dependencies") from error
     return True

@@ -44,6 +44,6 @@ def start_run(snapshot: Snapshot, settings: Settings) -> RunWriter:
     writer = RunWriter(directory, origin.collect())
     writer.set_header(RunHeader(snapshot.cluster, profile_header(settings.load_profile())))
     writer.save()
-    writer.render()
     writer.mark_as_latest()
+    writer.render()
     return writer

@@ -14,7 +14,7 @@ from typing import Any, Literal
 
 import msgspec
 
-from evenkeel.base.confidentiality import private_files, redact
+from evenkeel.base.confidentiality import own_files, redact
 from evenkeel.base.inputs import bounded_file
 from evenkeel.base.inputs.limits import MAX_OBJECTS, MAX_SNAPSHOT_MIB, MIB
 from evenkeel.base.result.dependencies import DependencyGraph
@@ -29,7 +29,7 @@ from evenkeel.kube.snapshot.usage import RecordedUsage
 
 SCHEMA: Literal["evenkeel.snapshot/v1"] = "evenkeel.snapshot/v1"
 NAMESPACE_SCHEMA = "evenkeel.namespace-snapshot/v1"  # so that no older version takes it for a whole cluster
-_START = re.compile(rb'\s*\{\s*"schema":\s*"evenkeel\.(namespace-)?snapshot/')
+_START = re.compile(rb'\A\s*\{\s*"schema":\s*"evenkeel\.(namespace-)?snapshot/')
 GZIP_MAGIC = b"\x1f\x8b"
 RATIO_CHECK_THRESHOLD_MIB = 16
 MAX_COMPRESSION_RATIO = 100
@@ -75,7 +75,7 @@ def save(
 
     Secrets have no data in any snapshot. Free text is redacted, except for the `known` words and the names of objects
     and metrics (see `redaction`). That also hides the addresses from which calls between services are detected, so pass
-    the detected `dependencies` to save them too.
+    the detected `dependencies` to save them too. Raises `OSError` if `path` holds anything but a snapshot.
     """
     recorded = {name: _record_evidence(snapshot, name) for name in evidence}
     all_objects = [obj for of_kind in snapshot.objects.values() for obj in of_kind]
@@ -103,7 +103,7 @@ def save(
         usage=snapshot.recorded_usage,
     )
     compressed = gzip.compress(msgspec.json.encode(content), compresslevel=6)
-    private_files.write(path, compressed)
+    own_files.Signature(_START.pattern).write_named(path, compressed)
     return len(compressed)
 
 

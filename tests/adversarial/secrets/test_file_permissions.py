@@ -54,7 +54,8 @@ def test_samples_file_in_an_existing_directory_is_private(tmp_path: Path) -> Non
 
 def test_snapshot_that_replaces_a_world_readable_file_is_private(tmp_path: Path) -> None:
     file = tmp_path / "cluster.snapshot.json.gz"
-    file.write_text("old")
+    saved.save(manifests.read([]), file)
+    file.chmod(0o644)
     saved.save(manifests.read([]), file)
     assert open_to_others(file) == []
 

@@ -212,6 +212,8 @@ def _keeping_logs(run_directory: Path | None) -> Iterator[Path]:
             with suppress(ClusterError):
                 program.run(["kind", "export", "logs", "--name", CLUSTER_NAME, unredacted], LOGS_TIMEOUT_S)
             logs = Path(run_directory or mkdtemp(prefix="evenkeel-"), LOGS_FOLDER)
+            if os.path.lexists(logs):
+                logs = Path(mkdtemp(prefix=f"{LOGS_FOLDER}-", dir=logs.parent))
             for file in filter(Path.is_file, Path(unredacted).rglob("*")):
                 kept = logs / file.relative_to(unredacted)
                 private_files.make_directory(kept.parent)
