@@ -181,8 +181,9 @@ class FakeApi:
                 return 200, {"items": self.list_objects(path) or [budget(self.disruptions_allowed)]}
             case "GET" if path.endswith("/endpointslices"):
                 return 200, {"items": self.list_objects(path) or [endpoints(self.list_objects(PODS))]}
-            case "GET" if path == "/api/v1/services":
-                return 200, {"items": [item for key, item in self.objects.items() if "/services/" in key]}
+            case "GET" if path in ("/api/v1/services", "/api/v1/configmaps", "/api/v1/secrets"):
+                plural = path.removeprefix("/api/v1")
+                return 200, {"items": [item for key, item in self.objects.items() if f"{plural}/" in key]}
             case "GET" if path.endswith("/log") and self.kubelet is not None:
                 if "container" not in query:  # as for a pod with a sidecar
                     return 400, {"message": "a container name must be specified"}
@@ -209,12 +210,15 @@ class FakeApi:
             case "PUT" | "PATCH":
                 if path not in self.objects:
                     return 404, {"message": "not found"}
-                if method == "PUT" and path.startswith(LEASES):
+                if method == "PUT" and (path.startswith(LEASES) or "/secrets/" in path):
                     stored = self.objects[path]["metadata"]
                     if body["metadata"].get("resourceVersion") != stored.get("resourceVersion"):
                         return 409, {"message": "the object has been modified"}
                     self.version += 1
                     stored["resourceVersion"] = str(self.version)
+                    if "/secrets/" in path:
+                        self.objects[path]["data"] = body["data"]
+                        return 200, self.objects[path]
                 merged = self.objects[path].get("spec", {}) | body["spec"]
                 self.objects[path]["spec"] = {key: value for key, value in merged.items() if value is not None}
                 return 200, self.objects[path]
@@ -250,6 +254,8 @@ class FakeApi:
             if self.replaces_pods:
                 threading.Timer(0.3, self._replace, args=(f"{path.rsplit('/', 1)[-1]}-again",)).start()
         deleted = [p for p in self.objects if p == path or (collection and p.startswith(f"{path}/"))]
+        if collection:  # the label selectors of such requests match neither the rollback record nor the safety lever
+            deleted = [p for p in deleted if not p.endswith(("/evenkeel-rollback", "/evenkeel-stop"))]
         remaining = deleted[DELETE_PAGE_SIZE:]
         deleted = deleted[:DELETE_PAGE_SIZE]
         if path.startswith("/api/v1/namespaces/") and path.count("/") == 4:  # deleting a namespace deletes its objects
