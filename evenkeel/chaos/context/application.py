@@ -106,7 +106,6 @@ def fault_permissions(declared: Iterable[Permission], applications: Sequence[App
             replace(permission, resource=equivalents.get(permission.resource, permission.resource))
             for permission in needed
         ]
-        needed += allow("delete", "pods", "", namespace) if first.kind == STATEFUL_SET else ()
     patch = Permission("patch", "deployments", "apps", namespace)
     if first.kind == STATEFUL_SET and patch in needed:
         needed[needed.index(patch)] = replace(patch, resource="statefulsets")

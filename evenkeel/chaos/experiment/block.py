@@ -33,7 +33,15 @@ from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.experiment.measuring.clients import affected_nodes
-from evenkeel.chaos.experiment.steps import injection, interference, preparation, recovery, stop_conditions, sustaining
+from evenkeel.chaos.experiment.steps import (
+    injection,
+    interference,
+    new_pods,
+    preparation,
+    recovery,
+    stop_conditions,
+    sustaining,
+)
 from evenkeel.chaos.faults.fault_checks import Ending, by_type
 from evenkeel.chaos.history.outside_changes import ChangeWatcher, OwnWrites
 from evenkeel.chaos.history.poll_history import NEVER
@@ -203,6 +211,7 @@ class Block:
             recovery.note_ended_effects(self._stack.runs)
             injection.read_evidence(self.run)
             conditions = [*self.clients.conditions(), *self._own_conditions, *stop_conditions.on_prometheus(self.run)]
+            conditions += new_pods.stop_condition(self.run, is_alone=lambda: len(self._stack.runs) == 1)
             stop_conditions.require_clear(conditions)
             self._watching.enter_context(self.run.monitor.watching(conditions, self._roll_back_for_caller))
             self._sustainer.start()

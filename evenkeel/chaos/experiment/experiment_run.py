@@ -45,6 +45,7 @@ class Injection(msgspec.Struct):
     rollback: Rollback | None = None
     journal_entry: int | None = None
     is_rollback_incomplete: bool = False  # a person must finish the rollback
+    has_crashed: bool = False  # a new pod has crashed, so the application will not become healthy
     retries: Retries = msgspec.field(default_factory=Retries)
 
 

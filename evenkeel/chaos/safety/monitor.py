@@ -105,6 +105,11 @@ class Monitor:
         """Make `check` raise although no condition has triggered."""
         self._cancelled = True
 
+    def stop(self, message: str) -> None:
+        """Raise `Stopped` for a condition that the experiment itself has seen to be met."""
+        self.trigger = self.trigger or Trigger(message, met=True, at=time.monotonic())
+        self.check()
+
     def check(self) -> None:
         """Raise `Stopped` if a condition has triggered."""
         if self.trigger is not None or self._cancelled:

@@ -6,6 +6,7 @@ import json
 import secrets
 import subprocess
 import threading
+import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
@@ -21,7 +22,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import role, runner
 from evenkeel.chaos.faults import catalogue
-from evenkeel.chaos.faults.pods import revisions, rollback_progress
+from evenkeel.chaos.faults.pods import canary, revisions, rollback_progress, templates
 from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError
@@ -34,7 +35,6 @@ from tests.chaos.fake_api import node
 
 pytestmark = pytest.mark.integration
 
-RUNNING = {"status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}}
 Deploy = Callable[..., Settings]
 
 
@@ -43,12 +43,18 @@ def administrator(server: ApiServer, app: str = "default/any") -> ExperimentCont
     return ExperimentContext(cluster, Rest.for_cluster(cluster), parse(app))
 
 
+def ready_status() -> dict[str, Any]:
+    now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+    ready = {"type": "Ready", "status": "True", "lastTransitionTime": now}
+    return {"status": {"phase": "Running", "conditions": [ready]}}
+
+
 def mark_pods_ready(rest: Rest, ended: threading.Event) -> None:
     while not ended.wait(0.3):
         with suppress(RestError):
             for pod in rest.items("/api/v1/pods", Pod):
                 if not pod.ready and pod.spec.containers[0].readiness_probe is None:
-                    rest.merge(resource_path("pods", pod.namespace, pod.name, "status"), RUNNING)
+                    rest.merge(resource_path("pods", pod.namespace, pod.name, "status"), ready_status())
 
 
 @pytest.fixture(scope="module")
@@ -73,8 +79,11 @@ def server() -> Iterator[ApiServer]:
 
 
 @pytest.fixture
-def deploy(server: ApiServer, state: Path, quick: Path, tmp_path: Path) -> Iterator[Deploy]:
+def deploy(
+    server: ApiServer, state: Path, quick: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> Iterator[Deploy]:
     """Yield a function that creates a workload with three pods, and returns the settings for it."""
+    monkeypatch.setattr(canary, "HEALTHY_S", 0)
     settings = Settings(
         kubeconfig=str(tmp_path / "kubeconfig"), profile="lab", context_named_by_user=True, allow_disruption=True
     )
@@ -226,7 +235,7 @@ def test_a_rollback_that_others_hold_up_is_not_retried(
     monkeypatch.setattr(rollback_progress, "POD_TIMEOUT_S", 0.5)
     [app] = deploy("Deployment").applications
     context = administrator(server, app.argument)
-    revisions.change_template(context.rest, app, lambda template: revisions.with_test_revision(template, app.name, {}))
+    templates.change(context.rest, app, lambda template: revisions.with_test_revision(template, app.name, {}))
     server.kubectl("rollout", "status", f"deployment/{app.name}")
     server.kubectl("patch", f"deployment/{app.name}", "--patch", json.dumps({"spec": spec}))
     with pytest.raises(IncompleteRollbackError):

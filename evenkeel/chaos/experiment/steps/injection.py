@@ -12,9 +12,11 @@ from evenkeel.chaos.context.aim import NamedNode, NamedZone
 from evenkeel.chaos.context.application import TEMPLATE_KINDS
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.steps import consent, selection
+from evenkeel.chaos.experiment.steps import consent, new_pods, selection
+from evenkeel.chaos.experiment.steps.preparation import NotStartedError
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.changes import pruned_revisions
+from evenkeel.chaos.faults.pods.crashes import NewPodError
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.history.poll_history import NEVER
@@ -85,6 +87,9 @@ def prepare(run: ExperimentRun) -> None:
     fault = run.fault
     victim = selection.select(run.context, fault)
     _accept(run, victim)
+    if _has_replaced_a_pod(run):
+        victim = selection.select(run.context, fault)
+        _accept(run, victim)
     run.injection.hit = _applications_hit(run.context, victim)
     for service in run.injection.blast_radius:
         progress.report(f"accepted outage: {service}")
@@ -99,6 +104,13 @@ def prepare(run: ExperimentRun) -> None:
         fault.requirements.setup(context, victim)
     if fault.requirements.capabilities and victim.nodes:
         context.cluster.connect_nodes(victim.nodes)  # before the baseline, so that no pod has to start within the fault
+
+
+def _has_replaced_a_pod(run: ExperimentRun) -> bool:
+    try:
+        return new_pods.try_first(run)
+    except NewPodError as error:
+        raise NotStartedError(f"not started: {error}") from error
 
 
 def _require_own_rollback(run: ExperimentRun, rollback: Rollback) -> None:
@@ -175,7 +187,11 @@ def inject(run: ExperimentRun) -> None:
     guard.check()
     run.monitor.check()
     run.times.injected = run.clock.now()
-    run.fault.inject(run.context.with_guard(guard.check, run.monitor.change), run.victim)
+    try:
+        run.fault.inject(run.context.with_guard(guard.check, run.monitor.change), run.victim)
+    except NewPodError as error:
+        run.injection.has_crashed = True
+        run.monitor.stop(f"{new_pods.CONDITION}: {error}")
     run.times.injection_finished = run.clock.now()
     guard.check()  # raises if this process was paused, so that the change is rolled back at once
     logger.info("injected %s: %s", run.fault.title, run.victim)

@@ -212,6 +212,8 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
     timeout_s = experiment.healthy_within_s
     if run.injection.is_rollback_incomplete:
         timeout_s = min(timeout_s, AFTER_INCOMPLETE_ROLLBACK_S)
+    if run.injection.has_crashed:
+        return "; ".join(run.context.health_problems())
     if not timeout_s:
         return "nobody waited for a healthy cluster, because healthy_within_s is 0"
     progress.report(f"waiting for a healthy cluster, for up to {timeout_s:.0f} s")

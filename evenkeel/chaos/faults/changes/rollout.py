@@ -10,22 +10,13 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.application import STATEFUL_SET
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
 from evenkeel.chaos.faults.fault import BlockEnd, UnprovenError
+from evenkeel.chaos.faults.pods.crashes import FAILURES
 from evenkeel.chaos.faults.pods.revisions import kept_pods
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import StatefulSet
 from evenkeel.model.simulation.controllers.revisions import revision_of
 
 POLL_S = 0.5
-FAILURES = (
-    "CrashLoopBackOff",
-    "CreateContainerConfigError",
-    "ErrImageNeverPull",
-    "ImagePullBackOff",
-    "InvalidImageName",
-)
-"""The reasons of a waiting container that show a bad release. Being unschedulable is not among them, because a good pod
-may have to wait for an old pod to end, or for a new node.
-"""
 
 
 def revision(pod: Pod) -> str:

@@ -41,9 +41,9 @@ def tagged(rest: Rest, namespace: str, tag: str) -> list[ControllerRevision]:
     ]
 
 
-def remove(rest: Rest, app: Application, tag: str) -> None:
+def remove(rest: Rest, app: Application, tag: str, check: Callable[[], None] = lambda: None) -> None:
     """Delete a reverted test revision once it has no pods. Raises `RollbackError` or `RestError`."""
-    replace_pods(rest, app, tag)
+    replace_pods(rest, app, tag, check)
     for revision in tagged(rest, app.namespace, tag):
         delete(rest, app.namespace, revision.name, revision.metadata.uid)
 
@@ -66,15 +66,18 @@ def delete(rest: Rest, namespace: str, name: str, uid: str) -> None:
         )
 
 
-def replace_pods(rest: Rest, app: Application, tag: str) -> None:
+def replace_pods(rest: Rest, app: Application, tag: str, check: Callable[[], None] = lambda: None) -> None:
     """Wait until the reverted test revision with this tag has no pods, as `await_replacement` does."""
-    await_replacement(rest, app, lambda pod: pod.annotations.get(TAG_ANNOTATION) == tag)
+    await_replacement(rest, app, lambda pod: pod.annotations.get(TAG_ANNOTATION) == tag, check)
 
 
-def await_replacement(rest: Rest, app: Application, is_reverted: Callable[[Pod], bool]) -> None:
+def await_replacement(
+    rest: Rest, app: Application, is_reverted: Callable[[Pod], bool], check: Callable[[], None] = lambda: None
+) -> None:
     """Wait until no pod is left for which `is_reverted` is true, which means that it has the reverted template.
 
-    An unready pod of a StatefulSet is deleted here, because the controller would wait for that pod forever.
+    An unready pod of a StatefulSet is deleted here, because the controller would wait for that pod forever. `check` is
+    called while pods are left, and may end the wait.
 
     Raises:
         RollbackError: No pod was replaced for `rollback_progress.POD_TIMEOUT_S`.
@@ -92,6 +95,7 @@ def await_replacement(rest: Rest, app: Application, is_reverted: Callable[[Pod],
             pods = [pod for pod in listed if is_reverted(pod)]
             if not pods:
                 return
+            check()
             progress.note(len(pods))  # the timeout restarts whenever fewer pods are left
             for pod in pods:
                 if app.kind == STATEFUL_SET and not pod.ready and not pod.metadata.deletion_timestamp:

@@ -64,6 +64,7 @@ class PodKill(Fault):
     application_targets = tuple(targets)
     aims = (NamedPod, LabelledPods, NamedWorkloads)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS, dry_run=pod_deletion.dry_run)
+    replaces_pods = True
     allowed_scaling = (Scaling.UP,)
     disruption = FaultDisruption(safeguards=(app_pods.require_allowed_disruption,))
     observers = (Poll(other_pods_poller), Steps(replacement_steps))

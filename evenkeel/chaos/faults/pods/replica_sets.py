@@ -15,11 +15,17 @@ POLL_S = 0.25
 
 
 def remove(
-    rest: Rest, app: Application, find: Callable[[], Sequence[ReplicaSet]], *, is_harmless: bool = False
+    rest: Rest,
+    app: Application,
+    find: Callable[[], Sequence[ReplicaSet]],
+    *,
+    is_harmless: bool = False,
+    check: Callable[[], None] = lambda: None,
 ) -> None:
     """Delete each ReplicaSet that `find` returns, once the controller has replaced its pods.
 
-    `is_harmless` means that the pods of the test revision differ from the earlier pods only by an annotation.
+    `is_harmless` means that the pods of the test revision differ from the earlier pods only by an annotation. `check`
+    is called while pods are left, and may end the wait.
 
     Raises:
         IncompleteRollbackError: Somebody else's pause or release keeps the pods from being replaced.
@@ -34,6 +40,7 @@ def remove(
             continue  # the controller has not seen the reverted template, and may still create a test ReplicaSet
         if not (remaining := find()):
             return
+        check()
         progress.note(sum(replica_set.status.replicas for replica_set in remaining))
         # With Recreate, keep a ReplicaSet until its terminating pods are gone, or new pods would start beside them.
         with_pods = _with_running_pods(rest, app) if current and current.spec.strategy.type == "Recreate" else ()

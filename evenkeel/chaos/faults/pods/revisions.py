@@ -9,23 +9,26 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from copy import deepcopy
-from itertools import pairwise
+from functools import partial
+from itertools import dropwhile, pairwise
 from typing import Any
 
 import msgspec
 
 from evenkeel.base.timing.waiting import run_concurrently
-from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOYMENT, Application, Workload, api_path
+from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOYMENT, Application, Workload, exists
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, targeted
 from evenkeel.chaos.faults.observation import Observation
-from evenkeel.chaos.faults.pods import controller_revisions, replica_sets
+from evenkeel.chaos.faults.pods import controller_revisions, crashes, replica_sets, templates
+from evenkeel.chaos.faults.pods.templates import Template
 from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.safety.rollback import rollback_action
+from evenkeel.chaos.safety.preflight import RefusedError
+from evenkeel.chaos.safety.rollback import IncompleteRollbackError, RollbackError, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.merging import undone, value_at
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, StatefulSet, pod_ordinals
-from evenkeel.kube.rest import TIMEOUT_S, Rest, resource_path, retry_on_conflict
+from evenkeel.kube.rest import TIMEOUT_S, Rest, resource_path
 from evenkeel.kube.snapshot.views.rollout import (
     RolloutBounds,
     daemonset_bounds,
@@ -39,14 +42,12 @@ TAG_ANNOTATION = controller_revisions.TAG_ANNOTATION
 POLLER_NAME = "revisions"
 POLL_S = 0.25  # for each workload
 CLOSED_PORT = 1  # with a readiness probe on this port, pods run and never become Ready
-JSON_PATCH = "application/json-patch+json"
 
 _FAILING_PROBE = {
     "tcpSocket": {"port": CLOSED_PORT},
     **dict.fromkeys(("periodSeconds", "timeoutSeconds", "successThreshold", "failureThreshold"), 1),
 }
 
-Template = dict[str, Any]
 Probes = Mapping[str, Any]
 """The readiness probes that a bad revision replaces, by the name of their container; None if it has none."""
 
@@ -136,34 +137,6 @@ def kept_pods(workload: Workload) -> set[str]:
     return {f"{workload.name}-{ordinal}" for ordinal in pod_ordinals(workload, count)}
 
 
-def read_template(rest: Rest, app: Application) -> dict[str, Any]:
-    """Return a workload's pod template with all its fields.
-
-    Raises:
-        RestError: The workload could not be read.
-    """
-    return dict(rest.get(api_path(app), dict)["spec"]["template"])
-
-
-def change_template(rest: Rest, app: Application, change: Callable[[Template], Template]) -> None:
-    """Apply `change` to the workload's current template, unless it is gone. Raises `RestError`."""
-
-    def compare_and_swap() -> None:
-        workload = rest.find(api_path(app), dict)
-        if workload and (template := change(workload["spec"]["template"])) != workload["spec"]["template"]:
-            patch = [
-                {
-                    "op": "replace",
-                    "path": "/metadata/resourceVersion",
-                    "value": workload["metadata"]["resourceVersion"],
-                },
-                {"op": "replace", "path": "/spec/template", "value": template},
-            ]
-            rest.request("PATCH", api_path(app), body=patch, content_type=JSON_PATCH)
-
-    retry_on_conflict(compare_and_swap)
-
-
 def tagged_replica_sets(rest: Rest, namespace: str, tag: str) -> list[ReplicaSet]:
     """Return the ReplicaSets of the test revision with this tag.
 
@@ -228,9 +201,10 @@ def read_state(context: ExperimentContext) -> RolloutState:
 
 
 def rollout_states(observation: Observation) -> list[tuple[float, RolloutState]]:
-    """Return `(time, state)` for each change of the rollout since the injection."""
+    """Return `(time, state)` for each change of the rollout since the template was changed."""
     changes = observation.changes_to(f"revisions/{observation.context.app_name}")
-    return [(change.at, change.new) for change in changes if change.new is not None]
+    states = [(change.at, change.new) for change in changes if change.new is not None]
+    return list(dropwhile(lambda item: not item[1].new_desired, states))
 
 
 def lost_pods(states: Sequence[RolloutState]) -> set[str]:
@@ -303,7 +277,13 @@ def check_no_traffic(observation: Observation) -> Check:
 
 @rollback_action("restore-deployment")
 def restore_deployment(
-    cluster: Cluster, namespace: str, deployment: str, tag: str, probes: Probes, kind: str = DEPLOYMENT
+    cluster: Cluster,
+    namespace: str,
+    deployment: str,
+    tag: str,
+    probes: Probes,
+    kind: str = DEPLOYMENT,
+    min_ready_s: int | None = None,
 ) -> None:
     """Revert the pod template, and delete the test revision so that `kubectl rollout undo` never returns to it.
 
@@ -311,14 +291,41 @@ def restore_deployment(
 
     Raises:
         RollbackError: The revision's pods are not replaced in time.
+        IncompleteRollbackError: Only pods of the revision serve and new pods crash, so the revision stays.
     """
-    rest = Rest.for_cluster(cluster)
     app = Application(kind, namespace, deployment)
-    revert_template(rest, app, tag, probes)
-    if kind in CONTROLLER_REVISION_KINDS:
-        controller_revisions.remove(rest, app, tag)
+    context = ExperimentContext(cluster, Rest.for_cluster(cluster), [app])
+    pods = context.app_pods() if not probes and exists(context.rest, app) else []
+    ready = {pod.metadata.uid: pod.annotations.get(TAG_ANNOTATION) for pod in pods if pod.ready}
+    if set(ready.values()) != {tag}:
+        revert_template(context.rest, app, tag, probes, min_ready_s)
+        _remove(context.rest, app, tag, probes)
+        return
+
+    def check() -> None:
+        crashes.raise_if_crashed(context.rest, context.app_pods(), ready)
+
+    try:
+        check()
+        templates.roll_out(context, lambda template: without_test_revision(template, tag, {}), min_ready_s)
+        revert_template(context.rest, app, tag, probes, min_ready_s)
+        _remove(context.rest, app, tag, probes, check)
+    except RefusedError as error:
+        raise RollbackError(f"{app} is not rolled back yet: {error}") from error
+    except crashes.NewPodError as error:
+        release = templates.released(min_ready_s)
+        templates.change(context.rest, app, lambda template: with_test_revision(template, tag, {}), release)
+        raise IncompleteRollbackError(
+            f"{error}. Then remove the annotation {TAG_ANNOTATION} from the pod template of {app}"
+        ) from error
+
+
+def _remove(rest: Rest, app: Application, tag: str, probes: Probes, check: Callable[[], None] = lambda: None) -> None:
+    if app.kind in CONTROLLER_REVISION_KINDS:
+        controller_revisions.remove(rest, app, tag, check)
     else:
-        replica_sets.remove(rest, app, lambda: tagged_replica_sets(rest, namespace, tag), is_harmless=not probes)
+        find = partial(tagged_replica_sets, rest, app.namespace, tag)
+        replica_sets.remove(rest, app, find, is_harmless=not probes, check=check)
 
 
 @rollback_action("restore-deployments")
@@ -332,6 +339,7 @@ def restore_deployments(cluster: Cluster, namespace: str, deployments: Sequence[
     )
 
 
-def revert_template(rest: Rest, app: Application, tag: str, probes: Probes) -> None:
-    """Remove the test revision from the workload's template. Raises `RestError`."""
-    change_template(rest, app, lambda template: without_test_revision(template, tag, probes))
+def revert_template(rest: Rest, app: Application, tag: str, probes: Probes, min_ready_s: int | None = None) -> None:
+    """Remove the test revision from the workload's template, and end a hold. Raises `RestError`."""
+    revert = partial(without_test_revision, tag=tag, probes=probes)
+    templates.change(rest, app, revert, templates.released(min_ready_s))

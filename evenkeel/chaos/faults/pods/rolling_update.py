@@ -10,21 +10,23 @@ import secrets
 import time
 import zlib
 from collections.abc import Callable, Mapping, Sequence
+from functools import partial
 from itertools import pairwise
 from typing import Any, TypeVar
 
 from msgspec.structs import replace
 
-from evenkeel.base.timing.waiting import attempts
+from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.aim import NamedWorkloads
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
+from evenkeel.chaos.faults import pod_deletion
 from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.observers import Poll, Steps
-from evenkeel.chaos.faults.pods import controller_revisions, revisions
+from evenkeel.chaos.faults.pods import app_pods, canary, controller_revisions, revisions, templates
 from evenkeel.chaos.faults.pods.revisions import RolloutState
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -198,6 +200,8 @@ class RollingUpdate(Fault):
     aims = (NamedWorkloads,)
     targets_with_harmless_revision = (GOOD_REVISION_TARGET,)
     is_gradual = True
+    replaces_pods = True
+    tries_new_pods = True
     restores_values = True
     allowed_scaling = (Scaling.UP, Scaling.DOWN)
     requirements = Requirements(
@@ -205,6 +209,7 @@ class RollingUpdate(Fault):
         permissions=(
             Permission("patch", "deployments", "apps", APP_NAMESPACE),
             *allow("list create delete", "replicasets", "apps", APP_NAMESPACE),
+            *pod_deletion.APP_PERMISSIONS,  # for the canary
         ),
     )
     disruption = FaultDisruption(safeguards=(require_working_strategy,), footprints=rollout_footprints)
@@ -239,8 +244,8 @@ class RollingUpdate(Fault):
         )
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        for part in _parts(context, victim):
-            _roll_out(*part)
+        parts = _parts(context, victim)
+        run_concurrently(lambda index: _roll_out(*parts[index]), range(len(parts)))
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         return {
@@ -260,7 +265,14 @@ def _roll_out(context: ExperimentContext, victim: Victim) -> None:
     """Give one workload the test revision. For the target `rollback`, revert it soon after its first pod appears."""
     app = context.applications[0]
     probes = _replaced_probes(context, victim)
-    revisions.change_template(context.rest, app, lambda old: revisions.with_test_revision(old, victim.tag, probes))
+    edit = partial(revisions.with_test_revision, tag=victim.tag, probes=probes)
+    if victim.target == GOOD_REVISION_TARGET:
+        templates.roll_out(context, edit, _min_ready_s(context))
+        return
+    # A bad revision stalls by itself, but new pods must replace those that it has cost.
+    if not canary.has_succeeded(context) and revisions.rollout_bounds(context.workload()).unavailable > 1:
+        canary.replace(context, app_pods.ready_pods(context)[-1])
+    templates.change(context.rest, app, edit)
     if victim.target == ROLLBACK_TARGET:
         _wait_for_first_pod(context)
         time.sleep(ROLLBACK_DELAY_S)
@@ -288,14 +300,20 @@ def _revision_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
 def restore_arguments(context: ExperimentContext, victim: Victim) -> dict[str, Any]:
     """Return the arguments of `restore_deployment` for the victim, except for its namespace."""
     kind = context.applications[0].kind
-    return {"kind": kind, "deployment": victim.name, "tag": victim.tag, "probes": _replaced_probes(context, victim)}
+    arguments: dict[str, Any] = {"kind": kind, "deployment": victim.name, "tag": victim.tag}
+    return arguments | {"probes": _replaced_probes(context, victim), "min_ready_s": _min_ready_s(context)}
+
+
+def _min_ready_s(context: ExperimentContext) -> int | None:
+    is_deployment = context.applications[0].kind == application.DEPLOYMENT
+    return context.workload().spec.min_ready_seconds if is_deployment else None
 
 
 def _replaced_probes(context: ExperimentContext, victim: Victim) -> revisions.Probes:
     """Return the readiness probes that the test revision replaces. A good revision replaces none."""
     if victim.target == GOOD_REVISION_TARGET:
         return {}
-    return revisions.readiness_probes(revisions.read_template(context.rest, context.applications[0]))
+    return revisions.readiness_probes(templates.read(context.rest, context.applications[0]))
 
 
 def _completion_times(target: str, states: Sequence[tuple[float, RolloutState]]) -> tuple[float | None, float | None]:

@@ -1,0 +1,91 @@
+"""Keeps a block from giving up healthy pods for new ones that crash."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+
+from evenkeel.base.timing.waiting import run_concurrently
+from evenkeel.chaos.context.application import Application, owner_of
+from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.faults.pods import canary, crashes
+from evenkeel.chaos.safety.blast_radius import Effect, Footprint, read_pods
+from evenkeel.chaos.safety.monitor import StopCondition
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import RestError
+
+CONDITION = "new pods fail"
+_ENDING = (Effect.RESTARTED, Effect.STOPPED, Effect.DELETED)
+_NOT_REPLACED = ("Job", "Node")
+
+
+def try_first(run: ExperimentRun) -> bool:
+    """See a new pod stay healthy in each workload of which the fault would give up several healthy pods.
+
+    Where the fault takes only one, this merely waits for a young pod, such as the replacement from an earlier fault.
+    Return whether a pod had to be replaced. Raises what `canary.replace` raises.
+    """
+    if run.context.cluster.disposable or run.fault.tries_new_pods:
+        return False
+    context = run.context.with_guard(run.active_session.guard.check, run.monitor.change)
+    hit = _pods_given_up(context, run.injection.footprints)
+
+    def try_one(app: Application) -> bool:
+        pods, most = hit[app]
+        if context.is_hit_by_others(app) or canary.has_succeeded(context.about(app)) or most < 2:
+            return False
+        # The fault should meet the application as it is placed now, so prefer a pod on a node that is spared.
+        own = context.about(app).app_pods() if app in map(_workload, context.applications) else []
+        spared = [pod for pod in own if pod.ready and run.disrupted_nodes and pod not in pods]
+        canary.replace(context.about(app), (spared or pods)[-1])
+        return True
+
+    return any(run_concurrently(try_one, list(hit)).values())
+
+
+def _pods_given_up(
+    context: ExperimentContext, footprints: Iterable[Footprint]
+) -> dict[Application, tuple[list[Pod], float]]:
+    """Return the Ready pods that the fault may end, by workload, and how many of them it ends at most."""
+    found: dict[Application, tuple[list[Pod], float]] = {}
+    for footprint in (footprint for footprint in footprints if footprint.effect in _ENDING):
+        by_controller = defaultdict(list)
+        for pod in filter(footprint.includes, read_pods(context.rest, footprint.namespace)):
+            # A DaemonSet's pod belongs to its node, and shows nothing while that node is down.
+            kinds = (*_NOT_REPLACED, *(["DaemonSet"] if footprint.nodes else []))
+            if pod.ready and pod.controller is not None and pod.controller.kind not in kinds:
+                by_controller[pod.namespace, pod.controller.kind, pod.controller.name].append(pod)
+        for pods in by_controller.values():
+            if len(pods) > 1 or not footprint.nodes:
+                app = owner_of(context.rest, pods[0])
+                most = min(len(pods), footprint.max_pods) if footprint.once else len(pods)
+                found[app] = max((pods, most), found.get(app, (pods, 0)), key=lambda hit: hit[1])
+    return found
+
+
+def _workload(app: Application) -> Application:
+    return Application(app.kind, app.namespace, app.name, replicas=app.replicas)
+
+
+def stop_condition(run: ExperimentRun, is_alone: Callable[[], bool]) -> list[StopCondition]:
+    """Return the condition that stops a fault at the first replacement that crashes, if it only replaces pods.
+
+    A crash is expected of some other faults, so the condition holds only while the fault `is_alone`.
+    """
+    if not run.fault.replaces_pods:
+        return []
+    old = [(context, {pod.metadata.uid for pod in context.app_pods()}) for context in targeted(run.context)]
+
+    def describe_crash() -> str:
+        try:
+            with suppress(RestError):  # the observer reports an API that is down
+                for context, uids in old if is_alone() else ():
+                    crashes.raise_if_crashed(context.rest, context.app_pods(), uids)
+        except crashes.NewPodError as error:
+            run.injection.has_crashed = True
+            return str(error)
+        return ""
+
+    return [StopCondition(CONDITION, describe_crash)]

@@ -1,0 +1,105 @@
+"""Sees one new pod of a workload stay healthy, before more of its healthy pods are given up.
+
+A new pod may differ from the running ones although the template is the same, as after an edit of a ConfigMap.
+"""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Callable, Collection
+
+from evenkeel.base import progress
+from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.faults.pods import app_pods, crashes, rollback_progress
+from evenkeel.chaos.result import parse_timestamp
+from evenkeel.chaos.safety import overlap
+from evenkeel.chaos.safety.preflight import RefusedError, budget_violations
+from evenkeel.kube.objects.pod import Pod
+
+HEALTHY_S = 20
+POLL_S = 0.5
+STARTED = time.time()  # an older pod shows nothing about the pods that would start now
+
+
+def has_succeeded(context: ExperimentContext) -> bool:
+    """Return whether a pod of the application that is newer than this run and its configuration has stayed healthy.
+
+    If such a pod is Ready but still young, this waits for it. Raises `NewPodError` or `RestError`.
+    """
+    if context.cluster.disposable:
+        return True
+    pods = context.app_pods()
+    oldest_first = sorted((pod for pod in pods if pod.ready and not _is_older_than_run(pod)), key=_ready_s)[::-1]
+    canary = next((pod for pod in oldest_first if not any(crashes.changed_configuration(context.rest, pod))), None)
+    if canary is None or _ready_s(canary) >= HEALTHY_S:
+        return canary is not None
+    others = {pod.metadata.uid for pod in pods} - {canary.metadata.uid}
+    # A container that has restarted before, perhaps through an earlier fault, must only stay Ready from now on.
+    return watch(context, others, timeout_s=2 * HEALTHY_S, ready_s=_ready_s(canary), restarts=canary.restarts)
+
+
+def replace(context: ExperimentContext, pod: Pod) -> None:
+    """Delete one of the application's pods gracefully, and see its replacement stay healthy.
+
+    Raises:
+        RefusedError: A PodDisruptionBudget forbids the deletion.
+        NewPodError: The replacement has crashed, or did not become Ready.
+        RestError: A request failed.
+    """
+    if violations := budget_violations(app_pods.binding_budgets(context.rest, pod.namespace), [pod]):
+        raise RefusedError(violations)
+    old = {other.metadata.uid for other in context.app_pods()}
+    progress.report(f"replacing Pod {pod.namespace}/{pod.name} first, to see that new pods work")
+    overlap.delete_pod(context.rest, pod)
+    require(context, old, rollback_progress.POD_TIMEOUT_S + pod.spec.grace_seconds)
+
+
+def require(context: ExperimentContext, old: Collection[str], timeout_s: float) -> None:
+    """Raise `NewPodError` unless a pod whose UID is not in `old` stays healthy within `timeout_s`."""
+    if not watch(context, old, timeout_s=timeout_s):
+        raise crashes.NewPodError(
+            f"no new pod of {context.app} has stayed Ready for {HEALTHY_S} s, so the others were kept; see its events"
+        )
+
+
+def watch(
+    context: ExperimentContext,
+    old: Collection[str],
+    *,
+    timeout_s: float,
+    ready_s: float = 0.0,
+    restarts: int = 0,
+    is_expected: Callable[[], bool] = lambda: True,
+) -> bool:
+    """Return whether a pod whose UID is not in `old` stays Ready for `HEALTHY_S`, of which `ready_s` have passed.
+
+    The wait also ends when such a pod no longer `is_expected`. Raises `NewPodError` at a crash beyond its `restarts`.
+    """
+    progress.report(f"waiting until a new pod of {context.app} has stayed healthy for {HEALTHY_S} s")
+    ready_since: dict[str, float] = {}
+    for attempt in attempts(timeout_s, POLL_S):
+        context.checkpoint()
+        pods = context.app_pods()
+        new = [pod for pod in pods if pod.metadata.uid not in old]
+        recovered = {pod.metadata.uid for pod in new if pod.ready and pod.restarts <= restarts}
+        crashes.raise_if_crashed(context.rest, pods, {*old, *recovered})
+        since = time.monotonic() - (ready_s if attempt == 1 else 0.0)
+        ready_since = {uid: ready_since.get(uid, since) for uid in recovered}
+        if time.monotonic() - min(ready_since.values(), default=math.inf) >= HEALTHY_S:
+            return True
+        if not is_expected():
+            break
+    return False
+
+
+def _is_older_than_run(pod: Pod) -> bool:
+    created = pod.metadata.creation_timestamp
+    return created is not None and parse_timestamp(created) < STARTED
+
+
+def _ready_s(pod: Pod) -> float:
+    ready = pod.status.condition("Ready")
+    since = ready.last_transition_time if ready else None
+    return max(0.0, time.time() - parse_timestamp(since)) if since else math.inf
