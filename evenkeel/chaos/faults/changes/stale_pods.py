@@ -20,7 +20,7 @@ from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import desired_replicas
-from evenkeel.chaos.faults.pods import rollback_progress
+from evenkeel.chaos.faults.pods import canary, crashes, rollback_progress
 from evenkeel.chaos.faults.pods.app_pods import binding_budgets
 from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.blast_radius import LIST_TIMEOUT_S, read_pods
@@ -140,8 +140,8 @@ def _replace_in(
     """Replace the stale pods of one workload, one at a time and unready pods first.
 
     The stale pods are those with these `uids`. A Ready one is deleted only after the workload has been complete for its
-    `minReadySeconds`. A workload is complete when all its replicas are Ready, apart from as many as were unready before
-    the patch. `unready` has that number for each controller.
+    `minReadySeconds`, and the first replacement has stayed healthy. A workload is complete when all its replicas are
+    Ready, apart from as many as were unready before the patch. `unready` has that number for each controller.
 
     Return an empty string on success, and otherwise a message that says what the user still has to do.
     """
@@ -150,6 +150,7 @@ def _replace_in(
     complete_since = math.inf  # infinite while the workload is not complete
     stale: list[Pod] = []
     obstacle = ""
+    original = {pod.metadata.uid for pod in read_pods(rest, app.namespace)}
     for _ in progress.attempts(POLL_S):
         if not (app.is_known_by_pods or application.exists(rest, app)):
             return ""  # the workload was deleted
@@ -170,6 +171,15 @@ def _replace_in(
         if any(pod.metadata.deletion_timestamp for pod in stale):
             continue
         victim = min(stale, key=lambda pod: pod.ready)
+        if victim.ready:
+            try:
+                crashes.raise_if_crashed(rest, pods, original)
+            except crashes.NewPodError as error:
+                obstacle = str(error)
+                break
+            new = [pod for pod in pods if pod.metadata.uid not in original]
+            if new and not any(map(canary.has_stayed_healthy, new)):
+                continue
         if victim.ready and time.monotonic() - complete_since < workload.spec.min_ready_seconds:
             continue
         if obstacle := _why_not_deletable(app, victim, pods, accept_outage):

@@ -33,7 +33,7 @@ def has_succeeded(context: ExperimentContext) -> bool:
     pods = context.app_pods()
     oldest_first = sorted((pod for pod in pods if pod.ready and not _is_older_than_run(pod)), key=_ready_s)[::-1]
     canary = next((pod for pod in oldest_first if not any(crashes.changed_configuration(context.rest, pod))), None)
-    if canary is None or _ready_s(canary) >= HEALTHY_S:
+    if canary is None or has_stayed_healthy(canary):
         return canary is not None
     others = {pod.metadata.uid for pod in pods} - {canary.metadata.uid}
     # A container that has restarted before, perhaps through an earlier fault, must only stay Ready from now on.
@@ -92,6 +92,11 @@ def watch(
         if not is_expected():
             break
     return False
+
+
+def has_stayed_healthy(pod: Pod) -> bool:
+    """Return whether `pod` has been Ready for `HEALTHY_S`."""
+    return pod.ready and _ready_s(pod) >= HEALTHY_S
 
 
 def _is_older_than_run(pod: Pod) -> bool:
