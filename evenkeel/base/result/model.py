@@ -506,6 +506,10 @@ class RunDiff(Struct, kw_only=True, frozen=True):
     failed: Annotated[
         list[str], Meta(description="controls that failed in the earlier run and were evaluated again")
     ] = []
+    worse_tests: Annotated[list[str], Meta(description="faults and load tests with a worse verdict now")] = []
+    better_tests: Annotated[list[str], Meta(description="faults and load tests with a better verdict now")] = []
+    shared: Annotated[int | None, Meta(description="how many tests both runs have; null: not recorded")] = None
+    unshared: Annotated[int, Meta(description="how many tests only one of the runs has")] = 0
 
 
 class VerdictCounts(Struct, kw_only=True, frozen=True):
