@@ -11,7 +11,6 @@ import typer
 from msgspec.structs import replace
 
 from evenkeel.base import progress
-from evenkeel.base.confidentiality import private_files
 from evenkeel.base.profile import ProfileError, measurements
 from evenkeel.base.result import model
 from evenkeel.base.result.plan import Omission, PlanResult, Untested
@@ -94,8 +93,7 @@ def measure(plan_run: PlanRun, writer: RunWriter) -> tuple[int, str]:
         writer.run.problems.append(stop_reason)
         if isinstance(error, KeptOutError):  # its advice is long
             stop_reason = "the cluster keeps the probe pods out; see the warning"
-    with exit_on_error(OSError, hint=WRITE_HINT):
-        planned = _add_results(writer, plan_run, plan_run.untested(stop_reason))
+    planned = _add_results(writer, plan_run, plan_run.untested(stop_reason))
     scope, problems = plan_run.scope, writer.run.problems
     return exit_status(planned, writer.run.experiments, problems, named=bool(scope.columns), interrupted=interrupted)
 
@@ -135,24 +133,14 @@ def _record_dependencies(plan_run: PlanRun, fault: PlannedFault) -> None:
 
 
 def _add_results(writer: RunWriter, plan_run: PlanRun, untested: list[Untested]) -> PlanResult:
-    """Put the results so far into the run, and write the tests of its weaknesses. Raises `OSError`."""
+    """Put the results so far into the run."""
     findings = plan_run.findings
     notes = prove_text.notes(findings, plan_run.observations.gaps if plan_run.observations else [])
     planned = findings.plan_result(untested, [*plan_run.problems, *notes])
     planned = replace(planned, services=plan_run.services(), left_broken=plan_run.problems)
     writer.run.experiments = findings.experiments
     writer.run.matrix = findings.with_measurements(plan_run.estimates.matrix)
-    earlier, writer.run.plan = writer.run.plan or PlanResult(), planned
-    # Delete the test of a weakness that is no longer listed, because another weakness has explained it since.
-    for test_file in {old.test_file for old in earlier.weaknesses} - {
-        current.test_file for current in planned.weaknesses
-    }:
-        Path(plan_run.settings.run_directory, test_file).unlink(missing_ok=True)
-    # Weaknesses may share a file. Write the accepted ones first, so that the test of one that must be fixed remains.
-    for weakness in sorted(planned.weaknesses, key=lambda candidate: not candidate.accepted_by):
-        file = Path(plan_run.settings.run_directory, weakness.test_file)
-        private_files.make_directory(file.parent)
-        private_files.write(file, weakness.test.encode())
+    writer.run.plan = planned
     return planned
 
 
