@@ -21,7 +21,7 @@ from allure_commons.model2 import Attachment, Label, Link, Status, StatusDetails
 
 from evenkeel.base.confidentiality import private_files, redact
 from evenkeel.base.result.model import Control, Experiment, Load, State
-from evenkeel.report import allure, failed_tests, timeline, wording
+from evenkeel.report import allure, failed_tests, overwriting, timeline, wording
 from evenkeel.report.recorder import MEASUREMENT_PROPERTIES, Recorder
 
 _URL = re.compile(r"https?://[^\s;,()<>]*[^\s;,()<>.]")
@@ -42,7 +42,7 @@ class AllureResults:
         """Register the hooks for the rest of the pytest session."""
         # Captured logs and output are not redacted, so allure-pytest must not attach them.
         self._config.option.attach_capture = False
-        if not any(self._directory.iterdir()):
+        if self._config.getoption("evenkeel_new_alluredir", default=False):
             with suppress(OSError):  # a mounted directory may belong to another user
                 self._directory.chmod(private_files.DIRECTORY_MODE)
         self._config.pluginmanager.register(self)
@@ -63,7 +63,10 @@ class AllureResults:
             self._recorder.run, controls=self._uncollected, experiments=[], state=state
         )
         for name, content in allure.render(uncollected).items():
-            private_files.write(self._directory / name, content)
+            file = self._directory / name
+            signature = next(output.signature for output in overwriting.ALLURE if file.match(Path(output.name).name))
+            with suppress(FileExistsError):  # a team may bring its own categories and environment
+                signature.write(file, content)
 
     @allure_commons.hookimpl(tryfirst=True)  # type: ignore[untyped-decorator]
     def report_result(self, result: Any) -> None:
