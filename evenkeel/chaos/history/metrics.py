@@ -21,7 +21,7 @@ class QueryPeriod(msgspec.Struct, frozen=True, kw_only=True):
     now: float
     start: float  # some scrapes before the injection
     probed_until: float  # the application has hardly any requests but those of the prober
-    up_series: Sequence[Series] = ()  # the `up` series of every scrape target
+    up_series: Sequence[Series] = ()  # the `up` series of this cluster's scrape targets
     clock_error_s: float
 
     def recent_since(self, interval_s: float) -> float:
@@ -83,6 +83,14 @@ class ErrorCounts(msgspec.Struct, frozen=True, kw_only=True):
     recent_total: float  # the requests in the last `window_s`
 
 
+class HitNodes(msgspec.Struct, frozen=True, kw_only=True):
+    """The nodes within the blast radius of a fault that is not limited to pods, by their names and addresses."""
+
+    names: Sequence[str] = ()  # if empty, the fault may reach the whole cluster
+    removed: Sequence[str] = ()  # all nodes that have left the cluster since; none of their targets has to return
+    has_control_plane: bool = True
+
+
 class Metrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):
     """The series that show a recovery."""
 
@@ -92,6 +100,7 @@ class Metrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):
     workloads: Sequence[ReadyPods]
     errors: Mapping[str, ErrorCounts | None]  # by the query of the ratio; None: it is not exported
     etcd_leaders: Sequence[Series]
+    hit_nodes: HitNodes = HitNodes()
 
 
 class NoMetrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):

@@ -14,8 +14,19 @@ from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.sampler import SampledDeployment
-from evenkeel.kube.prometheus.client import PrometheusError
-from evenkeel.kube.prometheus.ready_pods import FAILURE_THRESHOLD, ready_pods
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.prometheus import own_series
+from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
+from evenkeel.kube.prometheus.ready_pods import (
+    FAILURE_THRESHOLD,
+    TWIN_WORKLOADS,
+    count_ready,
+    probes_selector,
+    replicas_selector,
+)
+from evenkeel.kube.prometheus.series import Series, are_concurrent, scrape_interval
+from evenkeel.kube.rest import RestError, resource_path
 
 logger = logging.getLogger(__name__)
 
@@ -54,14 +65,41 @@ def record(context: LoadContext, subject: SampledDeployment, peak_start: float) 
         # `now` and `peak_at` are Unix times on Prometheus' clock. The result is converted back to the monotonic clock.
         now = prometheus.clock().ahead_s + time.time()
         peak_at = now - (time.monotonic() - peak_start)
-        pods = ready_pods(prometheus, subject.namespace, subject.deployment, peak_at - LOOKBACK_S, now)
-    except PrometheusError as error:
+        pods = _ready_pods(prometheus, _facts(context, subject), peak_at - LOOKBACK_S, now)
+    except (PrometheusError, RestError) as error:
         logger.warning("the scaling of %s/%s is not confirmed: %s", subject.namespace, subject.deployment, error)
-        if named_url(context.settings, context.profile):
+        if isinstance(error, PrometheusError) and named_url(context.settings, context.profile):
             context.values[UNREACHABLE] = 1
         return
     if pods is not None:
         context.ready_in_prometheus = replace(pods, times=[at - peak_at + peak_start for at in pods.times])
+
+
+def _facts(context: LoadContext, subject: SampledDeployment) -> own_series.ClusterFacts:
+    return own_series.ClusterFacts(
+        workloads=[(subject.namespace, subject.deployment, "Deployment")],
+        pods=context.rest.items(resource_path("pods", subject.namespace), Pod),
+        nodes=None if context.cluster.confined_to else context.rest.items("/api/v1/nodes", Node),
+        former_pods={pod.name for sample in context.samplers[subject.deployment].samples for pod in sample.pods},
+    )
+
+
+def _ready_pods(prometheus: Prometheus, facts: own_series.ClusterFacts, begin: float, end: float) -> Series | None:
+    """Return the Ready pods of the workload in `facts` between two Unix times of the server.
+
+    Return None if there are too few samples, or if they may be from another cluster.
+    """
+    [workload] = facts.workloads
+    own = own_series.identify(prometheus, facts, prometheus.samples("up", end, end - begin), begin, end)
+    exported = own.without_copies(prometheus.samples(own.narrow(replicas_selector(*workload)), end, end - begin))
+    if problem := own.problem or (TWIN_WORKLOADS if are_concurrent(exported) else ""):
+        logger.warning("the metrics of %s can't be relied on: %s", prometheus.address, problem)
+        return None
+    if exported:
+        return max(exported, key=lambda series: len(series.times))
+    counters = prometheus.samples(own.narrow(probes_selector(*workload)), end, end - begin)
+    interval_s = scrape_interval(counters)
+    return None if interval_s is None else count_ready(counters, interval_s, begin, end)[0]
 
 
 def evaluate(recording: LoadRecording, evaluation: Evaluation, direction: Literal["up", "down"]) -> None:

@@ -6,8 +6,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 from statistics import median
 
-from evenkeel.kube.prometheus.client import Prometheus
-from evenkeel.kube.prometheus.series import Series, counter_increases, scrape_interval
+from evenkeel.kube.prometheus.series import Series, counter_increases
 
 FAILURE_THRESHOLD = 3  # consecutive failed probes until a pod is not Ready: Kubernetes' default
 DETECTION_SCRAPES = 2  # scrapes until such a change is visible
@@ -18,6 +17,7 @@ _READY_METRICS = {
 }
 _POD_SUFFIXES = {"Deployment": "-[a-z0-9]+-[a-z0-9]+", "StatefulSet": "-[0-9]+", "DaemonSet": "-[a-z0-9]{5}"}
 KINDS = tuple(_READY_METRICS)
+TWIN_WORKLOADS = "several series have the name of the workload, and nothing shows which is from this cluster"
 
 
 def replicas_selector(namespace: str, name: str, kind: str = "Deployment") -> str:
@@ -48,18 +48,3 @@ def count_ready(counters: Sequence[Series], interval_s: float, begin: float, end
     times = [end - interval_s * back for back in range(int((end - begin) / interval_s), -1, -1)]
     ready = [float(sum(any(t - window_s < at <= t for at in pod_rises) for pod_rises in rises)) for t in times]
     return Series(labels={}, times=times, values=ready), window_s
-
-
-def ready_pods(prometheus: Prometheus, namespace: str, deployment: str, begin: float, end: float) -> Series | None:
-    """Return the Deployment's Ready pods between two Unix times of the server, or None if it has too few samples.
-
-    Raises:
-        PrometheusError: A query failed.
-    """
-    if exported := prometheus.samples(replicas_selector(namespace, deployment), end, end - begin):
-        return max(exported, key=lambda series: len(series.times))  # several servers may export it
-    counters = prometheus.samples(probes_selector(namespace, deployment), end, end - begin)
-    interval_s = scrape_interval(counters)
-    if interval_s is None:
-        return None
-    return count_ready(counters, interval_s, begin, end)[0]

@@ -15,6 +15,7 @@ from evenkeel.base.result.model import RECOVERY_CHECK
 from evenkeel.chaos.checks.corroboration import corroborate
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, Injection
 from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Check, Corroboration
@@ -104,6 +105,7 @@ class PrometheusHarness:
             settings=Settings(prometheus_url=self.prometheus.address),
             context=SimpleNamespace(
                 cluster=SimpleNamespace(confined_to=""),
+                rest=SimpleNamespace(items=lambda *_: []),
                 nodes=lambda: [node],
                 all_applications=[Application("Deployment", "reference", "web")],
                 bystanders=[],
@@ -111,6 +113,10 @@ class PrometheusHarness:
                 only_pods=False,
             ),
             is_nested=False,
+            observer=SimpleNamespace(changes=[]),
+            victim=NO_VICTIM,
+            injection=Injection(),
+            disrupted_nodes=set(),
             profile=profiles.load("lab"),
             clock=SimpleNamespace(to_unix_time=lambda monotonic: monotonic + DAY),
             times=FaultTimes(injected=INJECTED, healthy=HEALTHY),

@@ -272,7 +272,8 @@ def test_a_removed_target_must_come_back_only_if_its_pod_is_wanted(replicas: int
 @pytest.mark.parametrize(("instance", "verdict"), [("10.0.0.1:80", "pass"), ("10.0.0.2:80", "fail")])
 def test_a_pod_that_was_scraped_twice_is_one_target(instance: str, verdict: str) -> None:
     of_pod = scraped(lambda _: 1, job="web", instance="10.0.0.1:80", pod="web-a-1")
-    assert evaluate_targets(of_pod, scraped(lambda _: 1, job="web", instance=instance, until=105)).verdict == verdict
+    unnamed = scraped(lambda _: 1, job="web", instance=instance, until=105)
+    assert recovered.targets(query_period([of_pod, unnamed]), only_pods_of=[WEB]).verdict == verdict
 
 
 def test_a_pod_that_is_scraped_twice_does_not_replace_a_lost_one() -> None:

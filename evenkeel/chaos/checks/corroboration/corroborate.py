@@ -20,6 +20,7 @@ from evenkeel.chaos.result import (
     PrometheusObservation,
     Target,
 )
+from evenkeel.kube.prometheus.ready_pods import TWIN_WORKLOADS
 
 AGREEMENT_CHECK = "prometheus-agrees"
 
@@ -42,12 +43,13 @@ def corroborate(
             affects_verdict=metrics.named_by_user and not metrics.responded,
         )
         return Corroboration(source=metrics.source, reason=metrics.reason), [check]
+    if any(map(recovered.is_ambiguous, metrics.workloads)):  # then its other series may be another cluster's too
+        unusable = NoMetrics(source=metrics.source, reason=TWIN_WORKLOADS, responded=True, named_by_user=False)
+        return corroborate(unusable, rules, measured)
     period, statements = metrics.period, observations(metrics, rules)
     kinds = {errors.name(rule): rule.target for rule in rules}
     healthy_s = None if period.healthy is None else period.since(period.healthy)
-    # Others share the API server, and a fault on an application's pods is not to blame for its errors.
-    api_errors = {errors.name(rule) for rule in rules if rule.all.startswith("apiserver_")}
-    relevant = [seen for seen in statements if not (metrics.only_pods and seen.name in api_errors)]
+    relevant = within_blast_radius(metrics, rules, statements)
     checks = [recovery(relevant, only_pods=metrics.only_pods), agreement(statements, kinds, measured, healthy_s)]
     return Corroboration(source=metrics.source, observations=statements), checks
 
@@ -59,11 +61,24 @@ def observations(metrics: Metrics, rules: Sequence[ErrorRatio]) -> list[Promethe
     if len(apps) > 1:
         readiness = [replace(seen, name=f"{seen.name} of {app}") for seen, app in zip(readiness, apps, strict=True)]
     return [
-        recovered.targets(period, metrics.workloads, only_pods_of=apps if metrics.only_pods else ()),
+        recovered.targets(
+            period, metrics.workloads, only_pods_of=apps if metrics.only_pods else (), nodes=metrics.hit_nodes
+        ),
         *readiness,
         *(errors.statement(metrics, rule) for rule in rules),
         recovered.etcd_leader(period, metrics.etcd_leaders),
     ]
+
+
+def within_blast_radius(
+    metrics: Metrics, rules: Sequence[ErrorRatio], statements: Sequence[PrometheusObservation]
+) -> list[PrometheusObservation]:
+    """Return the statements about what the fault can have hit. The others count neither for nor against a recovery."""
+    outside = set() if recovered.has_targets_in_blast_radius(metrics) else {recovered.TARGETS_STATEMENT}
+    if metrics.only_pods or not metrics.hit_nodes.has_control_plane:
+        outside.add(recovered.ETCD_LEADER_STATEMENT)
+        outside.update(errors.name(rule) for rule in rules if rule.all.startswith("apiserver_"))
+    return [statement for statement in statements if statement.name not in outside]
 
 
 def recovery(statements: Sequence[PrometheusObservation], *, only_pods: bool = False) -> Check:
@@ -80,7 +95,7 @@ def recovery(statements: Sequence[PrometheusObservation], *, only_pods: bool = F
     missing = [statement for statement in required if statement.verdict != PASS]
     if passed and not missing:
         return Check(name=RECOVERY_CHECK, verdict=PASS, message=f"back as before: {', '.join(passed)}")
-    message = _describe(missing or statements)
+    message = _describe(missing or statements) or "Prometheus scrapes nothing that the fault has hit"
     return Check(name=RECOVERY_CHECK, verdict=NOT_APPLICABLE, message=message, affects_verdict=False)
 
 

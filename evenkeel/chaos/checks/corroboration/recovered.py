@@ -8,10 +8,10 @@ from collections.abc import Iterable, Sequence
 
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.context.application import Application
-from evenkeel.chaos.history.metrics import QueryPeriod, ReadyPods
+from evenkeel.chaos.history.metrics import HitNodes, Metrics, QueryPeriod, ReadyPods
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, PrometheusObservation
 from evenkeel.kube.prometheus import ready_pods
-from evenkeel.kube.prometheus.series import Series, find_absence, scrape_interval
+from evenkeel.kube.prometheus.series import Series, are_concurrent, find_absence, host_of, scrape_interval
 
 TARGETS_STATEMENT = "targets"
 READINESS_STATEMENT = "readiness"
@@ -23,16 +23,20 @@ TOO_FEW_SAMPLES = "too few samples before the fault"
 
 
 def targets(
-    period: QueryPeriod, workloads: Sequence[ReadyPods] = (), *, only_pods_of: Sequence[Application] = ()
+    period: QueryPeriod,
+    workloads: Sequence[ReadyPods] = (),
+    *,
+    only_pods_of: Sequence[Application] = (),
+    nodes: HitNodes | None = None,
 ) -> PrometheusObservation:
-    """Check that each Prometheus job has as many scrape targets up as before the fault.
+    """Check that each Prometheus job has as many scrape targets up within the blast radius as before the fault.
 
     Targets are counted instead of compared by name, because pods get replaced. The message of a pass also says which
-    targets were down in between.
+    targets of the whole cluster were down in between.
 
-    Two kinds of target need not come back. If `only_pods_of` names the applications whose pods the fault hit, these are
-    the targets of all other applications. The second kind is the pods that one of the `workloads` had beyond its
-    desired number, such as a pod that was already terminating.
+    The blast radius has the pods of the `workloads`, and whatever is on the `nodes`. If `only_pods_of` names the
+    applications whose pods the fault hit, it has only those pods. Pods that a workload had beyond its desired number
+    need not come back. Nor need another workload's target that Prometheus has dropped: its owner may have removed it.
     """
     interval_s = scrape_interval(period.up_series)
     before = _distinct(series for series in period.up_series if _was_up(series, period.injected, interval_s or 0.0))
@@ -41,15 +45,23 @@ def targets(
         if interval_s is None:
             message = "no samples from the time of the experiment: is this the right Prometheus?"
         return period.statement(TARGETS_STATEMENT, UP_METRIC, UNKNOWN, message)
-    relevant = [series for series in period.up_series if not _is_elsewhere(series, only_pods_of)]
+    nodes, recent = nodes or HitNodes(), period.recent_since(interval_s)
+    of_apps = _of_applications(period.up_series, only_pods_of or [workload.app for workload in workloads])
     surplus = [series for workload in workloads for series in _of_surplus_pods(before, workload)]
-    ended_surplus = [series for series in surplus if series.times[-1] <= period.recent_since(interval_s)]
-    needed = (series for series in before if not _is_elsewhere(series, only_pods_of) and series not in ended_surplus)
-    expected = Counter(series.labels.get("job", "") for series in needed)
-    up_now = _distinct(series for series in relevant if series.times_up(period.recent_since(interval_s)))
-    current = Counter(series.labels.get("job", "") for series in up_now)
+
+    def must_return(series: Series) -> bool:
+        if series.times[-1] > recent:
+            return True
+        return series not in surplus if series in of_apps else _is_node_itself(series, nodes)
+
+    def count_by_job(up: Iterable[Series]) -> Counter[tuple[str, bool]]:
+        within = (series for series in up if series in of_apps or (not only_pods_of and _is_on(series, nodes)))
+        return Counter((series.labels.get("job", ""), series in of_apps) for series in within)
+
+    expected = count_by_job(filter(must_return, before))
+    current = count_by_job(_distinct(series for series in period.up_series if series.times_up(recent)))
     incomplete_jobs = [
-        f"{job} {current[job]} of {count}" for job, count in sorted(expected.items()) if current[job] < count
+        f"{job[0]} {current[job]} of {count}" for job, count in sorted(expected.items()) if current[job] < count
     ]
     downtimes = {}
     for series in before:
@@ -72,14 +84,29 @@ def targets(
     return period.statement(TARGETS_STATEMENT, UP_METRIC, PASS, message, interval_s, first_down_at, recovered_at)
 
 
+def has_targets_in_blast_radius(metrics: Metrics) -> bool:
+    """Return whether Prometheus scrapes anything that the fault has hit."""
+    up = metrics.period.up_series
+    if _of_applications(up, [workload.app for workload in metrics.workloads]):
+        return True
+    return not metrics.only_pods and any(_is_on(series, metrics.hit_nodes) for series in up)
+
+
+def is_ambiguous(workload: ReadyPods) -> bool:
+    """Return whether the series may count the Ready pods of a workload with the same name in another cluster."""
+    return not workload.counts_probes and are_concurrent(workload.series)
+
+
 def readiness(period: QueryPeriod, workload: ReadyPods) -> PrometheusObservation:
     """Check that as many pods are Ready as before, from kube-state-metrics or the kubelets' probe metrics."""
     query = workload.query
     if not workload.series:
         message = f"no series shows the readiness of {workload.app}: scrape kube-state-metrics or /metrics/probes"
         return period.statement(READINESS_STATEMENT, query, NOT_APPLICABLE, message)
+    if is_ambiguous(workload):
+        return period.statement(READINESS_STATEMENT, query, UNKNOWN, ready_pods.TWIN_WORKLOADS)
     if not workload.counts_probes:
-        series = max(workload.series, key=lambda candidate: len(candidate.times))  # several servers may export it
+        series = max(workload.series, key=lambda candidate: len(candidate.times))  # the exporter may have moved
         return _ready(period, query, scrape_interval([series]), series, workload.replicas)
     if (interval_s := scrape_interval(workload.series)) is None:
         return period.statement(READINESS_STATEMENT, query, UNKNOWN, TOO_FEW_SAMPLES)
@@ -191,26 +218,45 @@ def _of_surplus_pods(up: Sequence[Series], workload: ReadyPods) -> list[Series]:
 
     The pods whose series end first are taken to be the surplus ones.
     """
-    own = [series for series in up if "pod" in series.labels and _may_belong_to(series, workload.app)]
+    own = [series for series in up if _is_pod_of(series, workload.app)]
     pods = dict.fromkeys(series.labels["pod"] for series in sorted(own, key=lambda series: -series.times[-1]))
     surplus = list(pods)[workload.replicas :]
     return [series for series in own if series.labels["pod"] in surplus]
 
 
-def _is_elsewhere(series: Series, apps: Sequence[Application]) -> bool:
-    """Return whether a series belongs to none of `apps`. Without any `apps`, no series counts as elsewhere."""
-    return bool(apps) and not any(_may_belong_to(series, app) for app in apps)
+def _of_applications(up: Sequence[Series], apps: Sequence[Application]) -> list[Series]:
+    """Return the `up` series of the applications' pods.
+
+    One without a `pod` label counts if it has the application's Service, or the job and namespace of one of its pods.
+    """
+
+    def source(series: Series, label: str) -> tuple[str | None, str | None]:
+        return series.labels.get("namespace"), series.labels.get(label)
+
+    own = [series for series in up if any(_is_pod_of(series, app) for app in apps)]
+    jobs = {source(series, "job") for series in own}
+    services = {(app.namespace, app.service or app.name) for app in apps}
+    unnamed = (series for series in up if "pod" not in series.labels)
+    return own + [
+        series for series in unnamed if source(series, "job") in jobs or source(series, "service") in services
+    ]
 
 
-def _may_belong_to(series: Series, app: Application) -> bool:
-    """Return whether a series may come from a pod of `app`, as far as its labels show."""
-    labels = series.labels
-    if labels.get("namespace", app.namespace) != app.namespace:
-        return False
-    if "pod" in labels:
-        return bool(re.fullmatch(ready_pods.pod_pattern(re.escape(app.name), app.kind), labels["pod"]))
-    # Without a pod label, rule out only the series of a node, which has a node label and no namespace.
-    return "namespace" in labels or "node" not in labels
+def _is_pod_of(series: Series, app: Application) -> bool:
+    pattern = ready_pods.pod_pattern(re.escape(app.name), app.kind)
+    in_namespace = series.labels.get("namespace", app.namespace) == app.namespace
+    return in_namespace and bool(re.fullmatch(pattern, series.labels.get("pod", "")))
+
+
+def _is_on(series: Series, nodes: HitNodes) -> bool:
+    """Return whether a target is on one of the nodes that the fault hit, and that are still in the cluster."""
+    names = series.names
+    return names.isdisjoint(nodes.removed) and not (nodes.names and names.isdisjoint(nodes.names))
+
+
+def _is_node_itself(series: Series, nodes: HitNodes) -> bool:
+    """Return whether a target is a part of a node that the fault hit, such as its kubelet, and not a pod on it."""
+    return "pod" not in series.labels and host_of(series.labels.get("instance", "")) in nodes.names
 
 
 def _location(series: Series) -> str:

@@ -1,16 +1,15 @@
 """Checks whether the data in Prometheus can be used for this experiment.
 
-Prometheus must have scraped this cluster throughout, and its clock must run steadily. Otherwise it is ignored.
+Prometheus must have scraped throughout, and its clock must run steadily. Otherwise it is ignored.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
 from itertools import pairwise
 
 from evenkeel.chaos.history.metrics import RECENT_SCRAPES, QueryPeriod
 from evenkeel.kube.prometheus.client import ClockOffset
-from evenkeel.kube.prometheus.series import Series, scrape_interval
+from evenkeel.kube.prometheus.series import scrape_interval
 
 MAX_CLOCK_STEP_S = 0.5  # how much the clock offset may change between two comparisons
 MIN_CLOCK_COMPARISON_GAP_S = 1.0  # long enough to notice a cached response, whose clock stands still
@@ -29,16 +28,6 @@ def clock_problem(first: ClockOffset, last: ClockOffset, clock_step_s: float) ->
     if abs(drift_s) > MAX_CLOCK_STEP_S + first.error_s + last.error_s:
         return f"its clock moved by {drift_s:+.1f} s against this machine's: the responses may come from a cache"
     return ""
-
-
-def target_problem(up: Sequence[Series], names: Collection[str]) -> str:
-    """Return a problem if no scrape target has a label with one of the `names` or addresses of the nodes."""
-    labels = {value for series in up for value in series.labels.values()}
-    # Also compare the host of each value of the form HOST:PORT or [IPV6]:PORT.
-    labels |= {value.rpartition(":")[0].strip("[]") for value in labels}
-    if not up or labels.intersection(names):
-        return ""
-    return "none of its targets is a node of this cluster: does it monitor another one?"
 
 
 def sample_problem(period: QueryPeriod) -> str:

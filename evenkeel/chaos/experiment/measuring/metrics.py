@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import logging
 import time
-from collections.abc import Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 
 from msgspec.structs import replace
 from promql_parser import VectorSelector
@@ -14,19 +15,23 @@ from evenkeel.base import progress
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile import ErrorRatio
 from evenkeel.chaos.checks.corroboration import errors, recovered, reliability
-from evenkeel.chaos.checks.corroboration.corroborate import observations
+from evenkeel.chaos.checks.corroboration.corroborate import observations, within_blast_radius
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.context.monitoring import named_url, prometheus_for
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.history.metrics import ErrorCounts, Metrics, NoMetrics, QueryPeriod, ReadyPods
+from evenkeel.chaos.history.metrics import ErrorCounts, HitNodes, Metrics, NoMetrics, QueryPeriod, ReadyPods
+from evenkeel.chaos.history.observer import AppPod
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.result import FAIL
 from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
+from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.prometheus import ready_pods
 from evenkeel.kube.prometheus.client import ClockOffset, Prometheus, PrometheusError
+from evenkeel.kube.prometheus.own_series import ClusterFacts, OwnSeries, identify
 from evenkeel.kube.prometheus.series import Series, most_frequently_scraped, scrape_interval
-from evenkeel.kube.rest import RestError
+from evenkeel.kube.rest import RestError, resource_path
 from evenkeel.kube.snapshot.snapshot import Unreadable
 
 logger = logging.getLogger("evenkeel.experiments")
@@ -90,14 +95,11 @@ def _await_recovery(
     started = time.monotonic()
     max_wait_s = max_wait_s if next_fault == NEVER else 0
     first_clock = prometheus.clock()
-    try:
-        node_names, replicas = _known_targets(context), _replicas(context)
-    except RestError as error:
-        raise UnusableMetricsError(
-            f"can't check whether Prometheus at {prometheus.address} monitors this cluster: {error}"
-        ) from error
+    with _reading_cluster(prometheus):
+        replicas = _replicas(context)
     # This first query only finds the scrape interval, from which the waiting times follow.
-    period = _period(prometheus, run, first_clock, probed_until, next_fault, MAX_LOOKBACK_S)
+    period = _period(run, first_clock, probed_until, next_fault, MAX_LOOKBACK_S)
+    period, _, _ = _read_targets(prometheus, run, replicas, period)
     interval_s = scrape_interval(period.up_series) or 0.0
     catch_up_s = 2 * interval_s + SCRAPE_MARGIN_S
     until_second_scrape_s = 0.0 if period.healthy is None else period.healthy + 2 * interval_s - period.now
@@ -106,11 +108,12 @@ def _await_recovery(
         clock = prometheus.clock()
         # This is how far this machine's wall clock has jumped since the run began.
         clock_step_s = time.time() - run.clock.to_unix_time(time.monotonic())
-        period = _period(prometheus, run, clock, probed_until, next_fault, lookback_s=catch_up_s)
+        period = _period(run, clock, probed_until, next_fault, lookback_s=catch_up_s)
+        period, own, hit_nodes = _read_targets(prometheus, run, replicas, period)
         problem = reliability.clock_problem(first_clock, clock, clock_step_s)
-        problem = problem or reliability.target_problem(period.up_series, node_names)
         timed_out = time.monotonic() - started > min(catch_up_s, max_wait_s)
-        sample_problem = reliability.sample_problem(period)
+        # A pod that was just deleted looks like one of another cluster until its series end.
+        sample_problem = own.problem or reliability.sample_problem(period)
         if problem or (sample_problem and timed_out):
             raise UnusableMetricsError(
                 f"the metrics of {prometheus.address} can't be relied on: {problem or sample_problem}"
@@ -119,13 +122,14 @@ def _await_recovery(
             source=prometheus.address,
             period=period,
             only_pods=context.only_pods,
-            workloads=[_ready_pods(prometheus, period, app, count) for app, count in replicas.items()],
-            errors={errors.query(rule): _error_counts(prometheus, period, rule) for rule in rules},
-            etcd_leaders=_samples(prometheus, period, recovered.ETCD_IS_LEADER_METRIC),
+            hit_nodes=hit_nodes,
+            workloads=[_ready_pods(prometheus, period, own, app, count) for app, count in replicas.items()],
+            errors={errors.query(rule): _error_counts(prometheus, period, _narrowed(rule, own)) for rule in rules},
+            etcd_leaders=_samples(prometheus, period, own.narrow(recovered.ETCD_IS_LEADER_METRIC)),
         )
         # The cluster was seen to be healthy again, but the series don't show that yet.
         lags_behind_cluster = period.healthy is not None and any(
-            seen.verdict == FAIL for seen in observations(metrics, rules)
+            seen.verdict == FAIL for seen in within_blast_radius(metrics, rules, observations(metrics, rules))
         )
         has_other_fault = run.is_nested or next_fault < run.times.healthy + catch_up_s
         if lags_behind_cluster and timed_out and has_other_fault:
@@ -135,14 +139,52 @@ def _await_recovery(
         time.sleep(max(1.0, min(interval_s, 5.0)))
 
 
-def _known_targets(context: ExperimentContext) -> set[str]:
-    """Return the names and addresses of the nodes, which show whether Prometheus monitors this cluster.
+@contextmanager
+def _reading_cluster(prometheus: Prometheus) -> Iterator[None]:
+    try:
+        yield
+    except RestError as error:
+        raise UnusableMetricsError(
+            f"can't check whether Prometheus at {prometheus.address} monitors this cluster: {error}"
+        ) from error
 
-    A run that is confined to one namespace knows only the nodes of its own pods.
-    """
-    if context.cluster.confined_to:
-        return {name for pod in context.app_pods() for name in (pod.spec.node_name, pod.status.host_ip) if name}
-    return {name for node in context.nodes() for name in (node.name, *node.addresses)}
+
+def _read_targets(
+    prometheus: Prometheus, run: ExperimentRun, apps: Collection[Application], period: QueryPeriod
+) -> tuple[QueryPeriod, OwnSeries, HitNodes]:
+    """Return `period` with this cluster's `up` series, what selects its other series, and the nodes that were hit."""
+    up = prometheus.samples(recovered.UP_METRIC, period.now, period.now - period.start)
+    with _reading_cluster(prometheus):
+        facts = _facts(run, apps)
+    own = identify(prometheus, facts, up, period.start, period.now)
+    own_up = most_frequently_scraped(_redacted(filter(own.includes, up)))
+    return replace(period, up_series=own_up), own, _hit_nodes(run, facts.nodes or ())
+
+
+def _facts(run: ExperimentRun, apps: Collection[Application]) -> ClusterFacts:
+    context = run.context
+    states = (state for change in run.observer.changes for state in (change.old, change.new))
+    observed = (pod for state in states if isinstance(state, frozenset) for pod in state if isinstance(pod, AppPod))
+    paths = {resource_path("pods", app.namespace) for app in apps}
+    return ClusterFacts(
+        workloads=[(app.namespace, app.name, app.kind) for app in apps],
+        pods=[pod for path in paths for pod in context.rest.items(path, Pod)],
+        nodes=None if context.cluster.confined_to else context.nodes(),
+        former_pods={*run.victim.uids, *(pod.uid for pod in observed)},
+    )
+
+
+def _hit_nodes(run: ExperimentRun, now: Sequence[Node]) -> HitNodes:
+    def names(nodes: Iterable[Node]) -> set[str]:
+        return {name for node in nodes for name in (node.name, *node.addresses)}
+
+    before, disrupted = run.injection.victim_nodes.before, run.disrupted_nodes
+    hit = [node for node in (*before, *now) if node.name in disrupted]
+    return HitNodes(
+        names=sorted(disrupted | names(hit)),  # a load balancer's machine is no Node
+        removed=sorted(names(before) - names(now)),
+        has_control_plane=not hit or any(node.control_plane for node in hit),
+    )
 
 
 def _replicas(context: ExperimentContext) -> Mapping[Application, int]:
@@ -152,14 +194,9 @@ def _replicas(context: ExperimentContext) -> Mapping[Application, int]:
 
 
 def _period(
-    prometheus: Prometheus,
-    run: ExperimentRun,
-    clock: ClockOffset,
-    probed_until: float,
-    next_fault: float,
-    lookback_s: float,
+    run: ExperimentRun, clock: ClockOffset, probed_until: float, next_fault: float, lookback_s: float
 ) -> QueryPeriod:
-    """Return the times of the experiment on Prometheus' clock, with the `up` series that show its scrapes.
+    """Return the times of the experiment on Prometheus' clock.
 
     The period starts `lookback_s` seconds before the injection.
     """
@@ -168,7 +205,7 @@ def _period(
         return run.clock.to_unix_time(monotonic) + clock.ahead_s
 
     now = min(time.time() + clock.ahead_s, prometheus_time(next_fault))
-    period = QueryPeriod(
+    return QueryPeriod(
         injected=prometheus_time(run.times.injected),
         healthy=None if run.times.healthy == NEVER else prometheus_time(run.times.healthy),
         now=now,
@@ -176,28 +213,34 @@ def _period(
         probed_until=min(now, prometheus_time(probed_until)),
         clock_error_s=clock.error_s,
     )
-    return replace(period, up_series=most_frequently_scraped(_samples(prometheus, period, recovered.UP_METRIC)))
 
 
 def _samples(prometheus: Prometheus, period: QueryPeriod, selector: str) -> list[Series]:
-    """Return the raw samples of `selector` during the period.
+    """Return the raw samples of `selector` during the period."""
+    return _redacted(prometheus.samples(selector, period.now, period.now - period.start))
 
-    The labels are redacted, because a label such as `instance` may be a URL with a password.
-    """
-    found = prometheus.samples(selector, period.now, period.now - period.start)
+
+def _redacted(found: Iterable[Series]) -> list[Series]:
+    """Return the series with redacted labels, because a label such as `instance` may be a URL with a password."""
     return [replace(series, labels=redact.value(series.labels)) for series in found]
 
 
-def _ready_pods(prometheus: Prometheus, period: QueryPeriod, app: Application, replicas: int) -> ReadyPods:
+def _narrowed(rule: ErrorRatio, own: OwnSeries) -> ErrorRatio:
+    return replace(rule, failed=own.narrow(rule.failed), all=own.narrow(rule.all))
+
+
+def _ready_pods(
+    prometheus: Prometheus, period: QueryPeriod, own: OwnSeries, app: Application, replicas: int
+) -> ReadyPods:
     """Return the series with the application's Ready pods.
 
     They come from kube-state-metrics if it has them, and otherwise from the kubelets' probe metrics.
     """
     if app.kind in ready_pods.KINDS:
-        query = ready_pods.replicas_selector(app.namespace, app.name, app.kind)
-        if series := _samples(prometheus, period, query):
+        query = own.narrow(ready_pods.replicas_selector(app.namespace, app.name, app.kind))
+        if series := own.without_copies(_samples(prometheus, period, query)):
             return ReadyPods(app=app, replicas=replicas, query=query, series=series, counts_probes=False)
-    query = ready_pods.probes_selector(app.namespace, app.name, app.kind)
+    query = own.narrow(ready_pods.probes_selector(app.namespace, app.name, app.kind))
     series = _samples(prometheus, period, query)
     return ReadyPods(app=app, replicas=replicas, query=query, series=series, counts_probes=True)
 
