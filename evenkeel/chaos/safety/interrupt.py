@@ -17,6 +17,15 @@ MESSAGE = "interrupted; the running experiment was ended early"
 requests_to_end: list[int] = []
 """The signals by which this process has been asked to end."""
 
+_causes: list[str] = []  # of the signal that `request_end` has sent, until `graceful_shutdown` gets it
+
+
+def request_end(cause: str) -> None:
+    """Interrupt the run from any thread, as Ctrl-C does. Its result then names `cause` instead of the signal."""
+    number = signal.SIGTERM if signal.getsignal(signal.SIGINT) is signal.SIG_IGN else signal.SIGINT
+    _causes[:] = [cause]
+    signal.pthread_kill(threading.main_thread().ident or 0, number)
+
 
 @contextmanager
 def track_signals() -> Iterator[Callable[[], bool]]:
@@ -65,7 +74,7 @@ def graceful_shutdown() -> Iterator[Sequence[str]]:
 
     def handle(number: int, frame: FrameType | None) -> None:
         if not received:
-            received.append(signal.Signals(number).name)
+            received.append(_causes.pop() if _causes else signal.Signals(number).name)
             raise Interrupted(received[0])
 
     with _handling(handle):
