@@ -10,7 +10,6 @@ from typing import Any
 import msgspec
 
 from evenkeel.base.confidentiality import free_text
-from evenkeel.chaos.history import pod_output
 from evenkeel.chaos.result import parse_timestamp
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.cluster import ConfigMap, Secret
@@ -29,7 +28,8 @@ FAILURES = (
 may have to wait for an old pod to end, or for a new node.
 """
 INIT_RETRIES = 3  # an init container may wait for something by failing
-LOG_LINES = 20
+LOG_LINES = "20"
+LOG_BYTES = "10000"
 
 
 class NewPodError(ClusterError):
@@ -45,17 +45,16 @@ class _Written(msgspec.Struct):
 def raise_if_crashed(rest: Rest, pods: Sequence[Pod], old: Collection[str]) -> None:
     """Raise `NewPodError` if one of a workload's `pods` has crashed, apart from those whose UID is in `old`."""
     for pod in pods:
-        if pod.metadata.uid not in old and (crash := _crash(pod)):
+        if pod.metadata.uid not in old and (crash := _crash(rest, pod)):
             changes = _likely_changes(rest, pod, [other for other in pods if other.metadata.uid in old])
             cause = f"; since the older pods started, {' and '.join(changes)}" if changes else ""
-            log = "".join(f" ({line})" for line in _last_words(rest, pod))
             raise NewPodError(
-                f"the new Pod {pod.namespace}/{pod.name} {crash}{log}{cause}. "
+                f"the new Pod {pod.namespace}/{pod.name} {crash}{cause}. "
                 "Make new pods work before anything replaces the others"
             )
 
 
-def _crash(pod: Pod) -> str:
+def _crash(rest: Rest, pod: Pod) -> str:
     if pod.metadata.deletion_timestamp:
         return ""
     retried = (status for status in pod.status.init_container_statuses or () if not _is_retrying(status))
@@ -63,7 +62,8 @@ def _crash(pod: Pod) -> str:
         ended = status.state.terminated or status.last_state.terminated
         if ended is not None:
             reason = "" if ended.reason in ("", "Error", "Completed") else f", {ended.reason}"
-            return f"has crashed: its container {status.name} exited with code {ended.exit_code}{reason}"
+            log = "".join(f" ({line})" for line in _end_of_log(rest, pod, status.name))
+            return f"has crashed: its container {status.name} exited with code {ended.exit_code}{reason}{log}"
         if status.state.waiting is not None and status.state.waiting.reason in FAILURES:
             return f"can't start: its container {status.name} is in {status.state.waiting.reason}"
     return ""
@@ -75,11 +75,15 @@ def _is_retrying(init: ContainerStatus) -> bool:
     return ended is not None and (ended.exit_code == 0 or init.restart_count < INIT_RETRIES)
 
 
-def _last_words(rest: Rest, pod: Pod) -> list[str]:
-    """Return the last line of the pod's log, or where the end of that log is kept."""
-    texts = [text for _, text in pod_output.logs(rest, pod, {"tailLines": LOG_LINES})]
-    lines = [line for text in reversed(texts) for line in text.splitlines() if line.strip()]
-    return free_text.quote_lines(lines, f"log of {pod.name}")[-1:]
+def _end_of_log(rest: Rest, pod: Pod, container: str) -> list[str]:
+    """Return the last line of a crashed container's log, or where the end of that log is kept."""
+    for previous in ("true", "false"):  # the kubelet may have restarted it since the status was written
+        with suppress(RestError):
+            query = {"container": container, "previous": previous, "tailLines": LOG_LINES, "limitBytes": LOG_BYTES}
+            log = rest.request("GET", resource_path("pods", pod.namespace, pod.name, "log"), query, timeout_s=3)
+            lines = log.decode(errors="replace").strip().splitlines()
+            return free_text.quote_lines(lines, f"log of {pod.name}")[-1:]
+    return []
 
 
 def _likely_changes(rest: Rest, pod: Pod, older: Sequence[Pod]) -> list[str]:
