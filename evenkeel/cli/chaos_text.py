@@ -59,7 +59,6 @@ def plan_text(plan: DryRun) -> str:
     if plan.blast_radius:
         lines.append("  would hit the last Ready pod of:")
         lines += [f"    {service}" for service in plan.blast_radius]
-    lines += [f"  risk to data: {overlap}" for overlap in plan.overlaps]
     lines += [f"  {plan.warning}"] if plan.warning else []
     lines += [f"  refused: {refusal.removeprefix('refused: ')}" for refusal in plan.refusals]
     return printable("\n".join(lines))

@@ -6,6 +6,10 @@ import json
 from pathlib import Path
 from typing import Any
 
+from msgspec.structs import replace
+
+from evenkeel.chaos.context.settings import Settings
+
 Step = dict[str, Any]
 
 
@@ -45,6 +49,13 @@ def write(directory: Path, **sections: Any) -> str:
     file = directory / "own.json"
     file.write_text(json.dumps({"title": "own", "description": "own", "method": [], **sections}))
     return str(file)
+
+
+def with_disposable_data(settings: Settings, directory: Path) -> Settings:
+    """Return the settings with a policy that lets faults erase the data of every workload."""
+    file = directory / "disposable.yaml"
+    file.write_text("extends: lab\ndisruption: {disposable_data: ['*/*']}\n")
+    return replace(settings, policy=str(file))
 
 
 def policy(directory: Path) -> str:

@@ -186,7 +186,9 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
         try:
             victim = selection.select(experiment_run.context, fault)
             action = f"{fault.title}: {victim}"
-            radius = consent.blast_radius(experiment_run.context, fault, victim)
+            radius = consent.blast_radius(
+                experiment_run.context, fault, victim, experiment_run.profile.disruption.disposable_data
+            )
             refusals += [str(refusal) for refusal in injection.refusals(experiment_run, victim, radius)]
             try:
                 rollback = fault.rollback(experiment_run.context, victim)
@@ -209,7 +211,6 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
         refusals=refusals,
         warning=warning,
         blast_radius=radius.describe(),
-        overlaps=radius.overlaps,
         not_applicable=experiment_run.not_applicable,
         lacks_rights=isinstance(preflight_error, preparation.MissingRightsError),
         is_unhealthy=isinstance(preflight_error, preparation.UnhealthyError),

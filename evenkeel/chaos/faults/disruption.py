@@ -2,23 +2,44 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Set
+from collections.abc import Callable, Collection, Iterable, Set
 from dataclasses import dataclass
+from functools import partial
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.blast_radius import Effect, Footprint, read_pods
 from evenkeel.chaos.safety.preflight import Refusal
 
 Safeguard = Callable[[ExperimentContext, Victim], list[Refusal]]
 """A function that returns the reasons why a victim must not be hit now."""
+Footprints = Callable[[ExperimentContext, Victim], list[Footprint]]
 
 
-def victim_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
+def victim_footprints(context: ExperimentContext, victim: Victim, effect: Effect = Effect.DELETED) -> list[Footprint]:
     """Return one footprint with the victim's pods, or with all pods on its node. Other kinds of victim have none."""
     if victim.kind in ("Pod", "Pods") and victim.uid:
-        return [Footprint(uids=list(victim.uids), namespace=victim.namespace)]
-    return [Footprint(nodes=list(victim.nodes))] if victim.kind == "Node" else []
+        return [Footprint(uids=list(victim.uids), namespace=victim.namespace, effect=effect)]
+    return [Footprint(nodes=list(victim.nodes), effect=effect)] if victim.kind == "Node" else []
+
+
+def with_effect(effect: Effect) -> Footprints:
+    """Return `victim_footprints` for a fault that does not delete its victim."""
+    return partial(victim_footprints, effect=effect)
+
+
+def all_pods_in(context: ExperimentContext, namespaces: Iterable[str]) -> list[Footprint]:
+    """Return a footprint for each of the namespaces, of which the empty name stands for all. Raises `RestError`."""
+    return [
+        Footprint(uids={pod.metadata.uid for pod in read_pods(context.rest, namespace)}, namespace=namespace)
+        for namespace in namespaces
+    ]
+
+
+def _surroundings(context: ExperimentContext, victim: Victim) -> list[Footprint]:
+    if victim.nodes:
+        return [Footprint(nodes=victim.nodes)]
+    return all_pods_in(context, [victim.namespace or context.app_namespace])
 
 
 def victim_namespaces(victim: Victim) -> list[str]:
@@ -31,12 +52,14 @@ class FaultDisruption:
     """The blast radius of a fault, the safeguards that limit it, and the damage that the fault does by design."""
 
     safeguards: tuple[Safeguard, ...] = ()
-    footprints: Callable[[ExperimentContext, Victim], list[Footprint]] = victim_footprints
+    footprints: Footprints = victim_footprints
     """A function that returns the sets of pods that fail at the same time. It may raise `ClusterError`."""
     namespaces: Callable[[Victim], Collection[str]] = victim_namespaces
     """A function that returns the namespaces that the fault changes. Disruption must be permitted in each."""
     may_delete_pods: bool = True
     """Whether pods may be deleted even if `footprints` can't tell which."""
+    worst_case: Footprints = _surroundings
+    """A function that returns all pods that may be deleted then: by default those of the victim's node or namespace."""
     only_pods: bool = False
     """Whether nodes and the control plane are left alone, although the fault needs rights beyond one namespace."""
     total_loss: str = ""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections import Counter
 from collections.abc import Callable, Sequence
+from functools import partial
 
 import msgspec
 
@@ -17,7 +18,7 @@ from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import Evidence, Persistence, all_changed
 from evenkeel.chaos.faults.observation import Observation, RecoveryStep
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.blast_radius import Effect, Footprint
 from evenkeel.chaos.safety.preflight import Refusal, require_etcd_quorum, require_surviving_nodes
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
@@ -116,12 +117,14 @@ def require_spare_nodes(context: ExperimentContext, victim: Victim) -> list[Refu
     return [*require_etcd_quorum(cluster_state, victim.nodes), *require_surviving_nodes(cluster_state, victim.nodes)]
 
 
-def node_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
-    """Return one footprint with all pods on the victim's nodes."""
-    return [Footprint(nodes=list(victim.nodes))]
+def node_footprints(context: ExperimentContext, victim: Victim, effect: Effect = Effect.DELETED) -> list[Footprint]:
+    """Return one footprint with all pods on the victim's nodes. Kubernetes deletes them if a node stays NotReady."""
+    return [Footprint(nodes=list(victim.nodes), effect=effect)]
 
 
+power_footprints = partial(node_footprints, effect=Effect.STOPPED)
 NODE_DISRUPTION = FaultDisruption(safeguards=(require_spare_nodes,), footprints=node_footprints)
+POWER_DISRUPTION = FaultDisruption(safeguards=(require_spare_nodes,), footprints=power_footprints)
 
 
 def boot_ids(context: ExperimentContext, victim: Victim) -> Evidence:

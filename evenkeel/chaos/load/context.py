@@ -147,6 +147,9 @@ class LoadContext:
         """
         experiment, fault = find_experiment(fault_id, target)
         run = open_run(experiment, replace(self.settings, app=f"{self.namespace}/{deployment}"), fault)
+        # The load test's namespace has only what the load test has deployed.
+        disposable_data = (*run.profile.disruption.disposable_data, f"{self.namespace}/*")
+        run.profile = replace(run.profile, disruption=replace(run.profile.disruption, disposable_data=disposable_data))
         with around_fault(run):
             self.mark("acted", f"{fault.id} {fault.title}: {run.victim.name}", at=run.times.injected)
             if any((locust.expected_end() or 0.0) <= run.times.injected for locust in self.traffic.values()):

@@ -2,7 +2,7 @@
 
 A deletion with a grace period of zero removes the Pod object at once, while its processes run for two more seconds.
 With any longer grace period, the object stays until the kubelet has seen the processes end, and a StatefulSet waits for
-that. A ReplicaSet never waits, so for its pods Evenkeel can only warn about the overlap.
+that. A ReplicaSet never waits, so `irreversible` refuses to delete such a pod of one.
 
 Source: Kubernetes documentation, "Force Delete StatefulSet Pods", and "Deployments" on the strategy Recreate.
 """
@@ -49,7 +49,7 @@ def delete_pod(rest: Rest, pod: Pod, *, kill: bool = False, missing_ok: bool = T
 
 
 def after_any_deletion(victims: Iterable[Pod], pods: Sequence[Pod]) -> list[str]:
-    """Return a warning for each of `victims` whose replacement may write to its volume before it has stopped.
+    """Describe each of `victims` whose replacement may write to its volume before it has stopped.
 
     Even `delete_pod` can't prevent this, because the pod's controller does not wait. `pods` include the victims and
     their siblings. A volume that several replicas already write to is left out, because it is meant to be shared.
@@ -68,15 +68,15 @@ def after_any_deletion(victims: Iterable[Pod], pods: Sequence[Pod]) -> list[str]
 
 
 def without_grace_period(victims: Iterable[Pod]) -> list[str]:
-    """Return a warning for each of `victims` that shares state with its replacement and has no grace period.
+    """Describe each of `victims` that shares a volume with its replacement and has no grace period.
 
     Kubernetes itself force-deletes such a pod, for example in a rollout or after a node failure.
     """
     return [
-        f"Pod {pod.namespace}/{pod.name} and its replacement may both use {', '.join(shared)} if Kubernetes deletes "
-        "it, because its terminationGracePeriodSeconds is 0"
+        f"Pod {pod.namespace}/{pod.name} and its replacement may both write to {', '.join(volumes)} if Kubernetes "
+        "deletes it, because its terminationGracePeriodSeconds is 0"
         for pod in victims
-        if pod.controller is not None and pod.spec.grace_seconds == 0 and (shared := shared_with_successor(pod))
+        if pod.controller is not None and pod.spec.grace_seconds == 0 and (volumes := _written_volumes(pod))
     ]
 
 

@@ -35,7 +35,7 @@ _SERVER_SETTING = re.compile(
 )
 """Variables and flags, in upper case with underscores, that only a program with data of its own has."""
 _EMBEDDED_DATABASE = re.compile(r"^(sqlite3?(:|$)|jdbc:(h2|hsqldb|sqlite|derby):)|\.sqlite3?$", re.IGNORECASE)
-_DATA_PATH = re.compile(r"/(data|db|database|storage|uploads?)(/|$)|^/var/lib/(?!nginx|kubelet)")
+DATA_PATH = re.compile(r"/(data|db|database|storage|uploads?)(/|$)|^/var/lib/(?!nginx|kubelet)")
 _REPLICATION = re.compile(
     r"\b(replicaof|slaveof|primary_conninfo|pg_basebackup|patroni|spilo|repmgr|stolon|pg_autoctl|galera|xtradb)|"
     r"sentinel[ _-](monitor|enabled|master)|redis-sentinel|cluster-enabled\W+yes|(redis|valkey)[_-](nodes|cluster\b)|"
@@ -108,6 +108,13 @@ def unreplicated_state(workloads: Sequence[Workload]) -> str:
     return ""
 
 
+def has_copies(workload: Workload) -> bool:
+    """Return whether there is evidence that the data of each pod is in another pod too."""
+    if is_state_declared(workload):
+        return True
+    return _shows_replication(workload) and not (_are_independent_copies(workload) or _may_keep_single_copies(workload))
+
+
 def _may_keep_single_copies(workload: Workload) -> bool:
     """Return whether the workload shards its data, so that a cluster of peers is no evidence of replication."""
     if is_state_declared(workload):
@@ -153,7 +160,7 @@ def data_on_node(workload: Workload) -> str:
 
 
 def _holds_data(workload: Workload, volume: Volume) -> bool:
-    return holds_needed_files(workload, volume) or any(map(_DATA_PATH.search, writable_mount_paths(workload, volume)))
+    return holds_needed_files(workload, volume) or any(map(DATA_PATH.search, writable_mount_paths(workload, volume)))
 
 
 def _has_own_volumes(workload: Workload) -> bool:
@@ -198,7 +205,7 @@ def _state_signs(workload: Workload) -> Iterator[StateSign]:
             verb = "writes to" if written else "reads"
             yield StateSign(f"it {verb} {directory} on its node", _holds_data(workload, volume))
         for path in written:
-            if volume.ephemeral is not None or (volume.empty_dir is not None and _DATA_PATH.search(path)):
+            if volume.ephemeral is not None or (volume.empty_dir is not None and DATA_PATH.search(path)):
                 yield StateSign(f"it writes to {path}", False)
 
 

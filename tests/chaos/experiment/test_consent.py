@@ -12,12 +12,18 @@ from msgspec.structs import replace
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.cli.chaos_text import plan_text
+from tests.chaos import own_files
 from tests.chaos.fake_api import PODS, FakeApi, pod
 
 pytestmark = pytest.mark.integration(waits=True)
 
 
 WEB = "Service reference/web (4 Ready pods)"
+
+
+@pytest.fixture
+def settings(settings: Settings, tmp_path: Path) -> Settings:
+    return own_files.with_disposable_data(settings, tmp_path)
 
 
 @pytest.fixture
@@ -60,7 +66,7 @@ def test_the_dry_run_lists_the_blast_radius_whether_or_not_it_is_accepted(
     settings: Settings, tmp_path: Path, accepted: str, refused: bool
 ) -> None:
     policy = tmp_path / "policy.yaml"
-    policy.write_text(f"extends: lab\ndisruption: {{accept_outage: ['{accepted}']}}\n")
+    policy.write_text(f"extends: lab\ndisruption: {{accept_outage: ['{accepted}'], disposable_data: ['*/*']}}\n")
     plan = runner.plan("node-drain", replace(settings, policy=str(policy)))
     assert "would hit the last Ready pod of:\n    StatefulSet reference/db" in plan_text(plan)
     assert bool(plan.refusals) == refused

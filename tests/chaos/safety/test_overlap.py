@@ -1,4 +1,4 @@
-"""No pod runs beside a successor that shares its volume or identity, unless the plan says so."""
+"""No pod runs beside a successor that shares its volume or identity."""
 
 from __future__ import annotations
 
@@ -63,16 +63,6 @@ def test_no_fault_deletes_a_users_pod_by_itself() -> None:
     assert [file for file in files if re.search(r'delete_by_uid\(\s*resource_path\("pods"', file.read_text())] == []
 
 
-@pytest.mark.parametrize(("writers", "overlaps"), [(1, 1), (2, 0)])
-def test_the_plan_names_the_only_writer_of_a_deployments_claim(
-    api: FakeApi, settings: Settings, writers: int, overlaps: int
-) -> None:
-    for pod in api.list_objects(PODS)[:writers]:
-        pod["spec"] |= volume_spec(CLAIM)
-    assert len(runner.plan("pod-kill", settings).overlaps) == overlaps
-    assert len(runner.plan("rolling-update", settings).overlaps) == overlaps
-
-
 def test_neither_a_repair_nor_a_surplus_pod_adds_a_writer(api: FakeApi, settings: Settings) -> None:
     api.objects[f"{PODS}/web-0"]["spec"] |= volume_spec(CLAIM)
     with pytest.raises(ClusterError):
@@ -104,5 +94,6 @@ def test_a_file_that_may_force_delete_a_stateful_pod_is_refused_despite_consent(
     api: FakeApi, settings: Settings, tmp_path: Path, step: own_files.Step, is_refused: bool
 ) -> None:
     api.objects[f"{PODS}/web-0"]["metadata"]["ownerReferences"][0]["kind"] = "StatefulSet"
+    api.objects[f"{PODS}/web-0"]["spec"] |= volume_spec(CLAIM, mountPath="/data")
     plan = runner.plan(own_files.write(tmp_path, method=[step]), replace(settings, accept_outage=True))
     assert bool(plan.refusals) == is_refused, plan.refusals

@@ -1,4 +1,4 @@
-"""Refuses a fault that would take a service down, unless the user has accepted that outage."""
+"""Refuses a fault that can't be undone, or that would take a service down without the user's consent."""
 
 from __future__ import annotations
 
@@ -11,9 +11,8 @@ from evenkeel.chaos.clients.probes import cordons
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.faults.files.activities import is_namespace_name
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.safety import overlap, staged_updates
+from evenkeel.chaos.safety import irreversible, staged_updates
 from evenkeel.chaos.safety.blast_radius import AffectedService, Footprint, read_affected, read_pods
 from evenkeel.chaos.safety.preflight import Refusal
 from evenkeel.kube.clusters.cluster import ClusterError
@@ -30,7 +29,7 @@ class BlastRadius(msgspec.Struct, frozen=True):
     services: list[AffectedService] = []
     error: str = ""
     footprints: Sequence[Footprint] = ()
-    overlaps: list[str] = []  # the pods that Kubernetes may run beside their successors, on one volume
+    overlaps: list[str] = []
     irreversible: list[Refusal] = []  # refusals that apply even with --accept-outage
 
     def describe(self) -> list[str]:
@@ -40,7 +39,9 @@ class BlastRadius(msgspec.Struct, frozen=True):
         return [str(service) for service in self.services]
 
 
-def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> BlastRadius:
+def blast_radius(
+    context: ExperimentContext, fault: Fault, victim: Victim, disposable_data: Sequence[str] = ()
+) -> BlastRadius:
     """Return the blast radius of `fault` on `victim`, combined with the faults of the other open blocks.
 
     If the blast radius can't be determined, the result has `error` set. If the fault can't tell which pods it hits, all
@@ -53,20 +54,24 @@ def blast_radius(context: ExperimentContext, fault: Fault, victim: Victim) -> Bl
         except RestError:
             raise
         except ClusterError as error:
-            worst = of_footprints(context, _worst_case(context, fault, victim))
-            return BlastRadius(error=str(error), overlaps=worst.overlaps, irreversible=worst.irreversible)
-        return of_footprints(context, footprints)
+            footprints = fault.disruption.worst_case(context, victim) if fault.disruption.may_delete_pods else []
+            worst = of_footprints(context, footprints, disposable_data)
+            return BlastRadius(error=str(error), irreversible=worst.irreversible)
+        return of_footprints(context, footprints, disposable_data)
     except RestError as error:
         advice = "nothing is injected until its pods can be checked; see to that error, and run the fault again"
         return BlastRadius(error=str(error), irreversible=[Refusal(UNKNOWN_RADIUS, str(error), advice)])
 
 
-def of_footprints(context: ExperimentContext, footprints: Sequence[Footprint]) -> BlastRadius:
+def of_footprints(
+    context: ExperimentContext, footprints: Sequence[Footprint], disposable_data: Sequence[str] = ()
+) -> BlastRadius:
     """Return the blast radius of losing the pods in `footprints`, whether a fault or a repair deletes them.
 
     A footprint describes pods that are hit at the same time. The result has the services that would lose their last
-    Ready pod, given the faults that are already in place. It also warns of two pods on one volume, and refuses a
-    deletion if the pod might not come back, or would come back with another revision.
+    Ready pod, given the faults that are already in place. It refuses a deletion if the pod might not come back, or
+    would come back with another revision. On a cluster that is not disposable, it also refuses all that `irreversible`
+    does, given the policy's `disposable_data`.
 
     Raises `RestError` if the pods can't be read.
     """
@@ -80,30 +85,16 @@ def of_footprints(context: ExperimentContext, footprints: Sequence[Footprint]) -
     # Skip the pods of faults that are already in place. They were checked before, and such a fault may itself have
     # changed their template, which would look like a pending update here.
     unchecked = [pod for pod in victims if not _may_replace(others, pod)]
+    refused = []
+    if not context.cluster.disposable:
+        refused = irreversible.refusals(context.rest, footprints, pods, others, disposable_data)
+    refused = refused or staged_updates.refusals(context.rest, unchecked) or cordons.refusals(context, unchecked)
     under_test = [target.app for target in targeted(context)]
     return BlastRadius(
         read_affected(context.rest, footprints, others, confined=confined, under_test=under_test),
         footprints=footprints,
-        overlaps=[*overlap.after_any_deletion(victims, pods), *overlap.without_grace_period(victims)],
-        irreversible=staged_updates.refusals(context.rest, unchecked) or cordons.refusals(context, unchecked),
+        irreversible=refused,
     )
-
-
-def _worst_case(context: ExperimentContext, fault: Fault, victim: Victim) -> list[Footprint]:
-    """Return the footprints of all pods that a fault might delete if its exact effect is unknown.
-
-    These are the pods on the victim's nodes or, if it has no nodes, the pods in its namespaces.
-    """
-    if not fault.disruption.may_delete_pods:
-        return []
-    if victim.nodes:
-        return [Footprint(nodes=victim.nodes)]
-    named = {victim.namespace, *fault.disruption.namespaces(victim)}
-    namespaces = set(filter(is_namespace_name, named)) or {context.app_namespace}
-    return [
-        Footprint(uids={pod.metadata.uid for pod in read_pods(context.rest, namespace)}, namespace=namespace)
-        for namespace in namespaces
-    ]
 
 
 def _may_replace(footprints: Sequence[Footprint], pod: Pod) -> bool:

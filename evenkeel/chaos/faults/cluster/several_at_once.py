@@ -21,7 +21,7 @@ from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.history.observer import NODES
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.blast_radius import Effect, Footprint
 from evenkeel.chaos.safety.preflight import Permission, Refusal, require_surviving_nodes
 from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.kube.clusters.cluster import Capability
@@ -45,8 +45,8 @@ def require_spare_nodes(context: ExperimentContext, victim: Victim) -> list[Refu
 def footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
     """Return one footprint for a pair, or one for each worker of a rolling reboot."""
     if victim.target == PAIR_TARGET:
-        return node_failures.node_footprints(context, victim)
-    return [Footprint(nodes=[node]) for node in victim.nodes]
+        return node_failures.power_footprints(context, victim)
+    return [Footprint(nodes=[node], effect=Effect.STOPPED) for node in victim.nodes]
 
 
 def one_at_a_time(observation: Observation) -> Check:

@@ -66,7 +66,7 @@ class WholeClusterPowerCut(Fault):
     control_plane_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NODE_POWER}, permissions=(pod_dns.PERMISSION,))
     disruption = FaultDisruption(
-        footprints=node_failures.node_footprints,
+        footprints=node_failures.power_footprints,
         total_loss="every node loses power, so nothing responds until they are back",
     )
     timing = Timing(observe_s=(10, 150), healthy_within_s=240, settle_s=12)

@@ -31,7 +31,7 @@ class ControlPlanePowerCut(Fault):
     requirements = Requirements(
         capabilities={Capability.NODE_POWER}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )
-    disruption = node_failures.NODE_DISRUPTION
+    disruption = node_failures.POWER_DISRUPTION
     timing = Timing(observe_s=(8, 90))
     observers = (Steps(node_failures.failure_steps), Until(node_failures.all_nodes_became_not_ready))
     checks = (SingleLeader(),)

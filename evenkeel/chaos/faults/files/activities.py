@@ -21,7 +21,7 @@ import msgspec
 
 from evenkeel.chaos.faults.experiment import TOOLKIT
 from evenkeel.chaos.faults.files import commands
-from evenkeel.chaos.faults.files.commands import ALL_NAMESPACES, CLUSTER_OPTIONS, FORCE_DELETION, NAMESPACE
+from evenkeel.chaos.faults.files.commands import ALL_NAMESPACES, CLUSTER_OPTIONS, EVICTION, FORCE_DELETION, NAMESPACE
 
 Document = Mapping[str, Any]
 """An experiment file, or a part of one."""
@@ -41,6 +41,7 @@ class Activity(msgspec.Struct, frozen=True, kw_only=True):
     arguments: Document = {}  # of `function`, with its defaults and the variables that are known before the run
     namespaces: frozenset[str] = frozenset()  # the namespaces that the call is known to change
     force_deletes_in: frozenset[str] = frozenset()  # the namespaces in which it may remove a pod that still runs
+    evicts: bool = False  # it may evict the pods of a node, which can be in any namespace
     connection: tuple[tuple[str, str], ...] = ()  # settings that select a cluster: ("KUBERNETES_CONTEXT", "prod")
 
 
@@ -210,6 +211,7 @@ def _python(name: str, module: str, function_name: str, arguments: Document, dec
         function=function.__name__,
         arguments=arguments,
         namespaces=namespaces,
+        evicts=function.__name__ == "drain_nodes",
         force_deletes_in=frozenset({ALL_NAMESPACES}) if deletes_nodes else _force_deletions(arguments, namespaces),
         connection=settings,
     )
@@ -257,6 +259,7 @@ def _process(name: str, path: str, arguments: Any, declared: Set[str]) -> Activi
         name=name,
         namespaces=_plausible((value for key, value in settings if key == NAMESPACE), declared),
         force_deletes_in=frozenset(value for key, value in settings if key == FORCE_DELETION),
+        evicts=any(key == EVICTION for key, _ in settings),
         connection=tuple((key, value) for key, value in settings if key in CLUSTER_OPTIONS),
     )
 

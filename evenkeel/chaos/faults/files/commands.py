@@ -22,6 +22,7 @@ CLUSTER_OPTIONS = {
 NAMESPACE = "namespace"
 ALL_NAMESPACES = "*"
 FORCE_DELETION = "force-deletion"
+EVICTION = "eviction"
 
 _CLIENTS = ("kubectl", "oc", "helm")
 _READS = ("get", "describe", "logs", "top", "wait", "events", "rollout status", "list", "ls", "status", "history")
@@ -34,8 +35,9 @@ def settings(script: str, environment: Mapping[str, str]) -> Iterator[tuple[str,
     """Yield `(key, value)` pairs that describe what a shell script does to a cluster.
 
     The key `NAMESPACE` comes with each namespace that the script changes. The key `FORCE_DELETION` comes with each
-    namespace in which it may remove a pod whose processes still run. A key of `CLUSTER_OPTIONS` comes with the value
-    that the script gives to that setting. `environment` supplies the values of variables.
+    namespace in which it may remove a pod whose processes still run. The key `EVICTION` says that it may evict the pods
+    of a node. A key of `CLUSTER_OPTIONS` comes with the value that the script gives to that setting. `environment`
+    supplies the values of variables.
     """
     variables = dict(environment)
     for command in _commands(script):
@@ -113,6 +115,8 @@ def _client_settings(arguments: Sequence[str]) -> Iterator[tuple[str, str]]:
     namespaces = [options.namespace] if options.namespace else []
     if {"-A", "--all-namespaces", "--all-namespaces=true"} & set(rest):
         namespaces.append(ALL_NAMESPACES)
+    if {"drain", "taint"} & set(operands[:2]):
+        yield EVICTION, ALL_NAMESPACES
     if _abandons_nodes(operands, options.grace_period):
         yield FORCE_DELETION, ALL_NAMESPACES
     elif operands[:1] in (["delete"], ["replace"]) and _is_forced(rest, options.grace_period):

@@ -19,16 +19,19 @@ from evenkeel.base.confidentiality import redact
 from evenkeel.base.inputs import bounded_yaml
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import catalogue, experiment_file
-from evenkeel.chaos.faults.disruption import FaultDisruption
+from evenkeel.chaos.faults.disruption import FaultDisruption, all_pods_in
 from evenkeel.chaos.faults.experiment import Experiment, calls_builtin_fault, from_document
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import Ending
-from evenkeel.chaos.faults.files import activities, evidence, execution
+from evenkeel.chaos.faults.files import activities, evidence, execution, victims
+from evenkeel.chaos.faults.files.commands import ALL_NAMESPACES
 from evenkeel.chaos.faults.files.footprint import (
     CORDON_ACTIONS,
     SCALE_ACTIONS,
+    footprint,
     footprints,
     is_bounded,
+    require_kept_volumes,
     require_safe_deletion,
     selected_nodes,
 )
@@ -136,7 +139,9 @@ class Custom(Fault):
         if SYSTEM_NAMESPACE in self._namespaces or self.irreversible_actions():  # such actions may hit anything
             self.control_plane_targets = tuple(self.targets)
         self.disruption = FaultDisruption(
+            safeguards=(lambda context, _: victims.exceeded_budgets(context, self._changes),),
             footprints=self._footprints,
+            worst_case=self._worst_case,
             namespaces=lambda _: sorted(self._namespaces),
             only_pods=not self.control_plane_targets and CORDON_ACTIONS.isdisjoint(call.function for call in calls),
         )
@@ -148,7 +153,7 @@ class Custom(Fault):
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return a victim that stands for the whole experiment.
 
-        Raises `ClusterError` if the file selects another cluster, or may force-delete a pod unsafely.
+        Raises `ClusterError` if the file selects another cluster, may force-delete a pod unsafely, or deletes volumes.
         """
         name, cluster, _ = kubeconfig.entries(context.cluster.kubeconfig, context.cluster.context)
         of_this_run = {"KUBERNETES_CONTEXT": name, "KUBERNETES_HOST": cluster["server"]}
@@ -169,13 +174,25 @@ class Custom(Fault):
         }
         for activity in self._changes:
             require_safe_deletion(context.rest, activity)
-        called = ", ".join(dict.fromkeys(change.function or change.name for change in self._changes))
+            require_kept_volumes(context.rest, activity)
+        called = "; ".join(dict.fromkeys(victims.describe(context.rest, change) for change in self._changes))
         cordons = [change for change in self._changes if change.function == "cordon_node" and is_bounded(change)]
         nodes = sorted({node.name for cordon in cordons for node in selected_nodes(context.rest, cordon.arguments)})
         return Victim("Experiment", str(self._document["title"]), nodes=tuple(nodes), reason=called or "no actions")
 
     def _footprints(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
         return footprints(context.rest, self._changes)
+
+    def _worst_case(self, context: ExperimentContext, victim: Victim) -> list[Footprint]:
+        """Return the pods of the application's namespace, of those that the file changes, and of drained nodes."""
+        unknown = [change for change in self._changes if not is_bounded(change)]
+        namespaces = {context.app_namespace, *self._namespaces}
+        if any(change.evicts or ALL_NAMESPACES in change.force_deletes_in for change in unknown):
+            namespaces = {ALL_NAMESPACES}
+        # A wildcard or a variable may stand for any namespace.
+        names = sorted(namespaces) if all(map(activities.is_namespace_name, namespaces)) else [""]
+        drains = [footprint(context.rest, change) for change in self._changes if change.evicts and is_bounded(change)]
+        return [*all_pods_in(context, names), *drains]
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         """Return the rollback that ends the file's run, runs its rollbacks, and then undoes its scaling and cordons.

@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from evenkeel.chaos.faults.changes.footprint import deletes_volumes_when_scaled
 from evenkeel.chaos.faults.files.activities import Activity, is_namespace_name, variable_names
 from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.blast_radius import Footprint, read_pods
@@ -40,19 +41,19 @@ def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
     """Return the footprints of activities that change something. A footprint is a set of pods that may fail together.
 
     The activities that take pods away share one combined footprint, because Chaos Toolkit does not wait for a recovery
-    between them. A rollout that takes no pod away before its successor is Ready has a footprint of its own.
+    between them. A rollout or a scale-up that only adds pods has a footprint of its own.
 
     Raises:
         ClusterError: The effect of an activity is not known, the activities cordon or drain every worker, or the
             cluster could not be read.
     """
     removing_pods = []
-    surging = []  # the rollouts with a footprint of their own
+    surging = []  # the rollouts and scale-ups, which have footprints of their own
     cordoned: set[str] = set()
     for activity in activities:
         if (part := footprint(rest, activity)).max_pods > 0:
             removing_pods.append(part)
-        elif activity.function == "rollout_deployment":
+        elif part.uids and activity.function != "terminate_pods":
             surging.append(part)
         if activity.function == "cordon_node":
             cordoned.update(node.name for node in selected_nodes(rest, activity.arguments))
@@ -63,6 +64,7 @@ def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
         namespace=namespaces.pop() if len(namespaces) == 1 else "",
         max_pods=sum(part.max_pods for part in removing_pods),
         max_nodes=sum(min(part.max_nodes, len(part.nodes)) for part in removing_pods),
+        once=all(part.once for part in removing_pods),
     )
     if cordoned:
         nodes = rest.items("/api/v1/nodes", Node)
@@ -106,6 +108,25 @@ def require_safe_deletion(rest: Rest, activity: Activity) -> None:
             )
 
 
+def require_kept_volumes(rest: Rest, activity: Activity) -> None:
+    """Raise `ClusterError` if an activity may scale down a StatefulSet that deletes the volumes of removed pods."""
+    if activity.function != "scale_statefulset":
+        return
+    namespace, name, replicas = (str(activity.arguments.get(key)) for key in ("ns", "name", "replicas"))
+    path = (
+        resource_path("apps/v1/statefulsets", namespace)
+        if is_namespace_name(namespace)
+        else "/apis/apps/v1/statefulsets"
+    )
+    for workload in filter(deletes_volumes_when_scaled, rest.items(path, dict)):
+        may_be_named = name == workload["metadata"]["name"] or variable_names(name)
+        if may_be_named and not (replicas.isdigit() and int(replicas) >= workload["spec"]["replicas"]):
+            raise ClusterError(
+                f"refused: {activity.name!r} may scale down StatefulSet {workload['metadata']['name']}, which deletes "
+                "the volumes of the removed pods; set whenScaled to Retain"
+            )
+
+
 def selected_nodes(rest: Rest, arguments: Arguments) -> list[Node]:
     """Return the nodes that a cordon or a drain can pick. Raises `RestError` if they can't be listed."""
     nodes = rest.items("/api/v1/nodes", Node, {"labelSelector": arguments.get("label_selector") or ""})
@@ -144,7 +165,7 @@ def _terminated(rest: Rest, arguments: Arguments) -> Footprint:
         count = len(uids)
     elif arguments.get("mode") == "percentage":
         count = math.ceil(count * len(uids) / 100)
-    return Footprint(uids=uids, namespace=namespace, max_pods=count)
+    return Footprint(uids=uids, namespace=namespace, max_pods=count, once=True)
 
 
 def _resized(rest: Rest, action: str, arguments: Arguments) -> Footprint:
@@ -155,7 +176,6 @@ def _resized(rest: Rest, action: str, arguments: Arguments) -> Footprint:
     pods = rest.items(resource_path("pods", namespace), Pod)
     uids = {pod.metadata.uid for pod in pods if matches(workload.spec.selector, pod.labels)}
     if action in SCALE_ACTIONS:
-        count = len(uids) - int(arguments["replicas"])
-    else:
-        count = deployment_bounds(workload, len(uids)).unavailable
-    return Footprint(uids=uids, namespace=namespace, max_pods=count)
+        removed = len(uids) - int(arguments["replicas"])
+        return Footprint(uids=uids if removed else (), namespace=namespace, max_pods=max(removed, 0), once=True)
+    return Footprint(uids=uids, namespace=namespace, max_pods=deployment_bounds(workload, len(uids)).unavailable)

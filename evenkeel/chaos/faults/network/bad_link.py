@@ -6,10 +6,12 @@ The node stays Ready, so the experiment evaluates the error rate and the latency
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 
 from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
+from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import OfProbes
 from evenkeel.chaos.faults.injection_record import InjectionRecord
@@ -18,6 +20,7 @@ from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.latency import latency_quantiles
 from evenkeel.chaos.result import Check, checked
+from evenkeel.chaos.safety.blast_radius import Effect
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Capability, Cluster, Netem
 
@@ -70,7 +73,10 @@ class BadLink(Fault):
     }
     application_targets = tuple(targets)
     requirements = Requirements(capabilities={Capability.NETEM})
-    disruption = node_failures.NODE_DISRUPTION
+    disruption = FaultDisruption(
+        safeguards=(node_failures.require_spare_nodes,),
+        footprints=partial(node_failures.node_footprints, effect=Effect.NONE),
+    )
     timing = Timing(observe_s=(15, 40), healthy_within_s=60)
     observers = (Steps(node_failures.failure_steps),)
     checks = (OfProbes(check_errors_and_latency, in_cluster=True),)

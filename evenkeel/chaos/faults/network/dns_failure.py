@@ -7,12 +7,13 @@ from dataclasses import dataclass
 
 from evenkeel.chaos.context.aim import NamedWorkloads
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
-from evenkeel.chaos.faults.disruption import FaultDisruption
+from evenkeel.chaos.faults.disruption import FaultDisruption, with_effect
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.safety.blast_radius import Effect
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.kube.clusters.cluster import Capability
 from evenkeel.kube.clusters.nodes import pod_filter
@@ -64,7 +65,7 @@ class DnsFailure(Fault):
     application_targets = tuple(targets)
     aims = (NamedWorkloads,)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
-    disruption = FaultDisruption(only_pods=True)
+    disruption = FaultDisruption(footprints=with_effect(Effect.NONE), only_pods=True)
     timing = Timing(observe_s=(35, 36), healthy_within_s=60)
     persistence = Persistence(
         escapes=_NewPods, why_no_effect=lambda victim, after, is_judged_whole: "" if after[DROPPED] else NO_LOOKUP

@@ -24,7 +24,7 @@ from evenkeel.chaos.faults.network.edge_escapes import EdgeEscapes
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.safety.blast_radius import Footprint
+from evenkeel.chaos.safety.blast_radius import Effect, Footprint
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Capability, Cluster
@@ -45,7 +45,9 @@ def caller_footprints(context: ExperimentContext, victim: Victim) -> list[Footpr
 
     All of these pods fail if the caller can't work without its dependency.
     """
-    return [Footprint(uids=victim.uids, namespace=namespace) for namespace in caller_namespaces(victim)]
+    return [
+        Footprint(uids=victim.uids, namespace=namespace, effect=Effect.NONE) for namespace in caller_namespaces(victim)
+    ]
 
 
 def caller_namespaces(victim: Victim) -> list[str]:

@@ -14,6 +14,7 @@ from urllib.request import urlopen
 
 from evenkeel.base.confidentiality.redact import address
 from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.faults.disruption import FaultDisruption, with_effect
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import OfProbes
 from evenkeel.chaos.faults.injection_record import InjectionRecord
@@ -25,6 +26,7 @@ from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.result import Check, checked
+from evenkeel.chaos.safety.blast_radius import Effect
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
@@ -141,6 +143,7 @@ class EndpointFailure(Fault):
         permissions=(Permission("get", "pods", "", APP_NAMESPACE),),
         why_not_applicable=why_not_applicable,
     )
+    disruption = FaultDisruption(footprints=with_effect(Effect.NONE))
     timing = Timing(observe_s=(20, 75))
     observers = (Poll(responding_pods_poller), Steps(readmission_steps))
     checks = (OfProbes(check_external_clients),)

@@ -7,11 +7,13 @@ import dataclasses
 from evenkeel.chaos.context.aim import NamedPod
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import pod_deletion
+from evenkeel.chaos.faults.disruption import victim_footprints
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence
 from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.pods import app_pods, unresponsive
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.safety.blast_radius import Effect, Footprint
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.clusters.nodes import pod_filter, timer
@@ -25,6 +27,12 @@ def is_cut_off(context: ExperimentContext, victim: Victim) -> bool:
     listing = shell(context.cluster, victim.node, pod_filter.cut_off_state_script(victim.uid))
     # The listing is empty if the pod is gone. A missing rule counts 0, and `evidence` has made both rules drop packets.
     return not listing or all(pod_filter.parse_dropped(listing).values())
+
+
+def _footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
+    return victim_footprints(
+        context, victim, Effect.DELETED if victim.target == DELETED_TARGET else Effect.UNRESPONSIVE
+    )
 
 
 class PodCutOff(Fault):
@@ -43,7 +51,7 @@ class PodCutOff(Fault):
     application_targets = tuple(targets)
     aims = (NamedPod,)
     requirements = dataclasses.replace(unresponsive.REQUIREMENTS, permissions=pod_deletion.APP_PERMISSIONS)
-    disruption = unresponsive.DISRUPTION
+    disruption = dataclasses.replace(unresponsive.DISRUPTION, footprints=_footprints)
     timing = unresponsive.TIMING
     observers = unresponsive.OBSERVERS
     persistence = Persistence(is_cut_off)

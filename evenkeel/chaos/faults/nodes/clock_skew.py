@@ -15,7 +15,7 @@ import msgspec
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections
-from evenkeel.chaos.faults.disruption import FaultDisruption
+from evenkeel.chaos.faults.disruption import FaultDisruption, with_effect
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import During, SingleLeader
 from evenkeel.chaos.faults.observation import Observation
@@ -25,6 +25,7 @@ from evenkeel.chaos.faults.static_pods import API_SERVER
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import LEASES
 from evenkeel.chaos.result import Check, checked
+from evenkeel.chaos.safety.blast_radius import Effect
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
 
@@ -70,7 +71,7 @@ class ClockSkew(Fault):
     requirements = Requirements(
         capabilities={Capability.CLOCK, Capability.NODE_EXEC}, permissions=(elections.PERMISSION,)
     )
-    disruption = FaultDisruption(safeguards=(elections.require_standby,))
+    disruption = FaultDisruption(safeguards=(elections.require_standby,), footprints=with_effect(Effect.NONE))
     timing = Timing(observe_s=(15, 60), healthy_within_s=60)
     persistence = Persistence(is_skewed)
     observers = (Steps(elections.takeover_steps),)

@@ -1,7 +1,4 @@
-"""F-08: a voluntary disruption, in which budgets are respected and pods terminate gracefully.
-
-Pods with emptyDir volumes are evicted too, and lose the data in them.
-"""
+"""F-08: a voluntary disruption, in which budgets are respected and pods terminate gracefully."""
 
 from __future__ import annotations
 

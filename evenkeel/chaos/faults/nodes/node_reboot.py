@@ -36,7 +36,7 @@ class NodeReboot(Fault):
     application_targets = tuple(targets)
     aims = (NamedNode,)
     requirements = Requirements(capabilities={Capability.NODE_POWER})
-    disruption = node_failures.NODE_DISRUPTION
+    disruption = node_failures.POWER_DISRUPTION
     timing = Timing(observe_s=(8, 460))
     observers = (Steps(node_failures.failure_steps), Until(node_is_back))
 

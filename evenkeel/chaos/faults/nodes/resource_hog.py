@@ -17,6 +17,7 @@ import msgspec
 from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
+from evenkeel.chaos.faults.disruption import FaultDisruption, with_effect
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.nodes import inodes, neighbours
@@ -25,6 +26,7 @@ from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.result import Check, checked
+from evenkeel.chaos.safety.blast_radius import Effect
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
@@ -126,6 +128,7 @@ class ResourceHog(Fault):
         setup=provide_images,
         dry_run=lambda context, victim: helper_pods.dry_run(context.rest, _hog_spec(context, victim)),
     )
+    disruption = FaultDisruption(footprints=with_effect(Effect.NONE))
     timing = Timing(observe_s=(10, 90), verify_timeout_s=100.0)
     observers = (
         Poll(partial(helper_pods.role_poller, role=HOG_POD_ROLE)),

@@ -8,7 +8,6 @@ from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context.aim import LabelledPods, NamedPod, NamedWorkloads
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults import restarts
-from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import app_pods, unresponsive
@@ -58,7 +57,7 @@ class ContainerKill(Fault):
             Permission("list", "poddisruptionbudgets", "policy", APP_NAMESPACE),
         ),
     )
-    disruption = FaultDisruption(safeguards=(app_pods.require_allowed_disruption,), only_pods=True)
+    disruption = unresponsive.KILL_DISRUPTION
     timing = Timing(verify_timeout_s=60.0)
     observers = (Poll(other_pods_poller), Steps(restarts.app_pod_steps))
 

@@ -107,7 +107,7 @@ class ProcessKill(Fault):
     application_targets = tuple(targets)
     aims = (NamedPod, NamedWorkloads)
     requirements = unresponsive.REQUIREMENTS
-    disruption = unresponsive.DISRUPTION
+    disruption = unresponsive.KILL_DISRUPTION
     timing = Timing(observe_s=(0, unresponsive.TIMING.healthy_within_s))
     observers = (Poll(other_pods_poller), Steps(_steps), Until(_have_settled))
     is_gradual = True  # the pod still looks healthy until its main process reacts

@@ -139,7 +139,7 @@ class ProcessSignal(Fault):
     application_targets = tuple(targets)
     aims = (NamedPod,)
     requirements = unresponsive.REQUIREMENTS
-    disruption = unresponsive.DISRUPTION
+    disruption = unresponsive.KILL_DISRUPTION
 
     def __init__(self, signal: Signal, choice: ProcessChoice) -> None:
         """Set up the fault. A stop signal lasts until the rollback. Any other is observed until the pod has reacted."""
@@ -148,6 +148,7 @@ class ProcessSignal(Fault):
         self._signal = signal
         self._choice = choice
         if signal.stops:
+            self.disruption = unresponsive.DISRUPTION
             self.timing, self.observers = unresponsive.TIMING, unresponsive.OBSERVERS
             self.persistence = Persistence(
                 lambda context, _: self._container.state(context, signal) in (STOPPED, ENDED)

@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import replacements
-from evenkeel.chaos.faults.disruption import FaultDisruption
+from evenkeel.chaos.faults.disruption import FaultDisruption, with_effect
 from evenkeel.chaos.faults.fault import Timing
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.safety.blast_radius import Effect
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.kube.clusters.cluster import Capability, ClusterError
 from evenkeel.kube.objects.pod import Pod
@@ -45,7 +47,10 @@ REQUIREMENTS = Requirements(
         Permission("list", "poddisruptionbudgets", "policy", APP_NAMESPACE),
     ),
 )
-DISRUPTION = FaultDisruption(safeguards=(app_pods.require_allowed_disruption,), only_pods=True)
+DISRUPTION = FaultDisruption(
+    safeguards=(app_pods.require_allowed_disruption,), footprints=with_effect(Effect.UNRESPONSIVE), only_pods=True
+)
+KILL_DISRUPTION = replace(DISRUPTION, footprints=with_effect(Effect.RESTARTED))  # if a process ends
 # A container whose liveness probe kept failing backs off for up to five minutes.
 TIMING = Timing(observe_s=(10, 90), healthy_within_s=360)
 # No controller of Kubernetes replaces a pod for being unready, so only the clients' outage has a limit.

@@ -41,7 +41,7 @@ def why_not_scalable(context: ExperimentContext) -> str:
 def any_one_pod(context: ExperimentContext, victim: Victim) -> list[Footprint]:
     """Return the footprint of one of the application's pods, which its controller chooses."""
     uids = {pod.metadata.uid for pod in context.app_pods() if not pod.metadata.deletion_timestamp}
-    return [Footprint(uids=uids, namespace=victim.namespace, max_pods=1, scaled_down_by=1)]
+    return [Footprint(uids=uids, namespace=victim.namespace, max_pods=1, scaled_down_by=1, once=True)]
 
 
 def require_spare_replica(context: ExperimentContext, victim: Victim) -> list[Refusal]:

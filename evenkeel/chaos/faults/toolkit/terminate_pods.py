@@ -44,8 +44,11 @@ class TerminatePods(Fault):
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         ready = app_pods.ready_pods(context)
-        if overlaps := overlap.without_grace_period(ready[:1]):
-            raise NoVictimError(f"{overlaps[0]}; use pod-kill, which lets it stop first")
+        if ready[0].spec.grace_seconds == 0 and (shared := overlap.shared_with_successor(ready[0])):
+            raise NoVictimError(
+                f"Pod {ready[0].namespace}/{ready[0].name} and its replacement may both use {', '.join(shared)}, "
+                "because its terminationGracePeriodSeconds is 0; use pod-kill, which lets it stop first"
+            )
         return shipped.tagged(Victim.from_pods(ready[0], reason=f"one of {len(ready)} Ready"))
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

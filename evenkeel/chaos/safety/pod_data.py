@@ -1,0 +1,121 @@
+"""Decides which data a pod may hold that would not outlast a fault.
+
+No manifest shows what a program keeps in memory, so a workload's only pod is assumed to hold data. Only a fact removes
+that doubt, such as a volume that outlasts the fault. Names of images, programs, ports and directories only add doubts.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from enum import IntEnum
+from typing import NamedTuple
+
+from evenkeel.kube.objects.pod import Container
+from evenkeel.kube.snapshot.views.software import is_idle, program_name
+from evenkeel.kube.snapshot.views.workloads import Workload
+from evenkeel.model.software.catalogue import names_data_store, product_of
+from evenkeel.model.software.replication import DATA_PATH, program_state_sign
+from evenkeel.model.software.state import data_beside_volume
+from evenkeel.model.software.traits import Trait, has_trait
+
+_SCRATCH_PATH = re.compile(
+    r"^/(etc|dev|proc|sys|(var/)?run)(/|$)|[/._-](te?mp|cache|logs?|conf(ig)?|certs?|secrets?|sock(ets?)?)(/|$)"
+)
+_EXECUTABLE = re.compile(r"(?:^|[;&|\n]|\bexec |sh -\w*c )\s*(?:exec )?(?:\S*/)?([\w.-]+)")
+_NO_SNAPSHOTS = re.compile(r"""--save\s+(''|""|--|$)""")  # of Redis
+_APPENDS = re.compile(r"--appendonly\s+\W?yes")
+
+
+class Loss(IntEnum):
+    """How much of a workload a fault takes. Each value implies the lower ones."""
+
+    SOME_PODS = 1
+    ALL_PODS = 2
+    ALL_PODS_AT_ONCE = 3
+    ONLY_POD = 4
+
+
+class Data(NamedTuple):
+    """Data that pods may hold: the least loss that erases its only copy, and the evidence as a clause."""
+
+    erased_by: Loss
+    evidence: str
+
+
+def at_risk(workload: Workload, *, is_deleted: bool) -> Data | None:
+    """Return the most easily erased data of the workload's pods if they are deleted, or else only restarted."""
+    return min(_at_risk(workload, is_deleted), key=lambda data: data.erased_by, default=None)
+
+
+def _at_risk(workload: Workload, is_deleted: bool) -> Iterator[Data]:
+    main, *sidecars = workload.spec.running_containers or [Container()]
+    containers = [main, *(other for other in sidecars if not has_trait(program_name(other), Trait.SIDECAR_PROXY))]
+    directories = [_directories(workload, container, is_deleted) for container in containers]
+    erased = [path for of_container in directories for path in of_container.erased]
+    for path in filter(DATA_PATH.search, erased):
+        yield Data(Loss.SOME_PODS, f"{path} is deleted with the pod")
+
+    stores = list(map(_store, containers))
+    saved = {store for store, of_container in zip(stores, directories, strict=True) if of_container.kept}
+    for container, store in zip(containers, stores, strict=True):
+        loss = Loss.SOME_PODS if container is main else Loss.ALL_PODS
+        if store and (store not in saved or _saves_nothing(container)):
+            yield Data(loss, f"it runs {store}, which saves to no volume that outlasts the fault")
+        product = product_of(program_name(container))
+        if is_deleted and product and (path := data_beside_volume(workload, container, product)):
+            yield Data(loss, f"{path} is on no persistent volume")
+
+    if any(of_container.kept for of_container in directories):
+        return
+    if sign := program_state_sign(workload):
+        yield Data(Loss.SOME_PODS if sign.per_pod else Loss.ALL_PODS, sign.description)
+    if erased:
+        yield Data(Loss.ALL_PODS, f"{erased[0]} is deleted with the pod")
+    if workload.kind == "StatefulSet":
+        yield Data(Loss.ALL_PODS_AT_ONCE, "its pods have identities, but no persistent volume")
+    # Like an autoscaler, a DaemonSet declares that pods come and go.
+    if workload.kind != "DaemonSet" and workload.autoscaler is None:
+        yield Data(Loss.ONLY_POD, "its only pod may keep data in memory")
+
+
+class _Directories(NamedTuple):
+    kept: list[str]
+    erased: list[str]
+
+
+def _directories(workload: Workload, container: Container, is_deleted: bool) -> _Directories:
+    """Return the paths of the volumes that a container can write to, except those for temporary files and the like."""
+    volumes = {volume.name: volume for _, volume in workload.volumes}
+    found = _Directories([], [])
+    for mount in container.volume_mounts or ():
+        volume, path = volumes.get(mount.name), mount.mount_path
+        if volume is None or mount.read_only or (_SCRATCH_PATH.search(path) and not DATA_PATH.search(path)):
+            continue
+        claim = volume.persistent_volume_claim
+        if volume.config_map or volume.secret or volume.projected or volume.downward_api or (claim and claim.read_only):
+            continue
+        is_erased = is_deleted and (volume.empty_dir is not None or volume.ephemeral is not None)
+        (found.erased if is_erased else found.kept).append(path)
+    return found
+
+
+def _store(container: Container) -> str:
+    """Return the data store or cache that a container seems to run, by its image or its command, or an empty string."""
+    if is_idle(container):
+        return ""
+    for name in (program_name(container), *_EXECUTABLE.findall(_command_line(container))):
+        if (product := product_of(name)) and (product.keeps_data or product.backing_service):
+            return product.title
+        if names_data_store(name):
+            return name
+    return ""
+
+
+def _saves_nothing(container: Container) -> bool:
+    line = _command_line(container)
+    return bool(_NO_SNAPSHOTS.search(line)) and not _APPENDS.search(line)
+
+
+def _command_line(container: Container) -> str:
+    return " ".join([*(container.command or ()), *(container.args or ())])
