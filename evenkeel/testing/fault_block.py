@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from evenkeel.base import progress
 from evenkeel.base.result.model import Verdict
+from evenkeel.chaos.context import container_starts
 from evenkeel.chaos.experiment.block import Block, StepError
 from evenkeel.chaos.faults.observers import recovery_steps
 from evenkeel.chaos.faults.restarts import pod_changes
@@ -134,6 +135,16 @@ class FaultBlock:
         if late_steps or not run.recovered or is_seen_too_late:
             awaited = "; ".join(late_steps) or "Kubernetes' reaction, such as a failed probe or a finished rollout"
             pytest.fail(f"no recovery from {self} within {timeout_s:g} s; not seen in time: {awaited}")
+
+    def wait_for_new_pods(self, *, within_s: float = container_starts.START_TIMEOUT_S) -> None:
+        """Wait until the pods that replace the fault's victims have started their containers, or an init container.
+
+        They need not be Ready. The test fails if they have not started after `within_s` seconds.
+        """
+        __tracebackhide__ = True
+        run = self._run
+        if not container_starts.await_replacements(run.context, run.victim.uids, within_s, run.monitor.check):
+            pytest.fail(f"no new pod has started within {within_s:g} s of {self}; see the Events of the Pending pods")
 
     def stop(self) -> None:
         """Roll the fault back and wait for a healthy cluster now, instead of at the end of the block."""

@@ -13,7 +13,7 @@ from math import inf
 from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.chaos.prove.model import Application, FaultKind, PlannedFault, Service
-from evenkeel.chaos.prove.scenarios import PROCEDURES, ScenarioStep
+from evenkeel.chaos.prove.scenarios import PROCEDURES, Hits, ScenarioStep
 from evenkeel.chaos.prove.trial import CLIENT_STEADY_S
 from evenkeel.kube.snapshot.views.eviction import DEFAULT_TOLERATION_S
 
@@ -82,6 +82,12 @@ def hold_s(caller: Service, kind: FaultKind) -> float:
         return fixed_s
     holds_s = (probe_s + PROBE_MARGIN_S for probe_s in caller.probes_s)
     return max([MIN_HOLD_S, *(seconds for seconds in holds_s if seconds <= MAX_HOLD_S)])
+
+
+def meets_liveness_probes(kind: FaultKind) -> bool:
+    """Return whether the fault takes something away from running callers, so that their liveness probes may fail."""
+    procedure = PROCEDURES[kind]
+    return procedure.is_held or (procedure.hits is Hits.DEPENDENCY and kind is not Stage.AWAY_AT_START)
 
 
 def hold_beyond_s(onset_s: float) -> float:

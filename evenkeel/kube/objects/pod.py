@@ -540,10 +540,17 @@ class Waiting(Model):
     message: FreeText = ""
 
 
+class Running(Model):
+    """The state of a container that runs."""
+
+    started_at: str | None = None
+
+
 class ContainerState(Model):
     """The current or last state of a container."""
 
     waiting: Waiting | None = None
+    running: Running | None = None
     terminated: Terminated | None = None
 
 
