@@ -77,7 +77,6 @@ def plan_text(plan: Plan, dry_runs: Sequence[runner.DryRun], name: str, prefix: 
         lines.append("Each chooses its node again when it starts, because earlier faults move pods.")
     if plan.faults and not accepted:
         lines.append("No fault takes the last Ready pod of a service.")
-    lines += sorted({f"Risk to data: {overlap}." for dry_run in dry_runs for overlap in dry_run.overlaps})
     return "\n".join([*lines, *untested_section(plan.untested, prefix)])
 
 

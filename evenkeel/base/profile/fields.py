@@ -89,7 +89,8 @@ class DisruptionScope(Section, frozen=True):
     accept_outage: tuple[str, ...] = ()
     """Globs of namespace/name: Services and workloads whose last Ready pod a fault may hit."""
     disposable_data: tuple[str, ...] = ()
-    """Globs of namespace/name: workloads whose data in memory or in an emptyDir a fault may erase, such as a cache."""
+    """Globs of namespace/name: workloads whose data in memory or in an emptyDir a fault may erase, such as a cache.
+    An entry without a wildcard also lets a pod and its replacement write to one volume at the same time."""
     nodes: bool = False
     """Whether `evenkeel prove` plans faults on nodes and zones, which hit other namespaces too, without `--scenario`.
     It always does on a cluster that Evenkeel created."""

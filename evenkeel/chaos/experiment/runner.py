@@ -55,7 +55,6 @@ class DryRun(msgspec.Struct, frozen=True, kw_only=True):
     rollback_description: str = msgspec.field(name="undo")
     refusals: list[str]
     blast_radius: list[str] = []  # the services whose last Ready pod would be hit
-    overlaps: list[str] = []  # the pods that Kubernetes may run beside their successors, on one volume
     warning: str = ""  # about NetworkPolicies that may keep its probe pods out
     not_applicable: str = ""  # why this cluster cannot have the fault at all
     lacks_rights: bool = False

@@ -6,10 +6,12 @@ from collections.abc import Callable, Collection, Iterable, Set
 from dataclasses import dataclass
 from functools import partial
 
+from evenkeel.chaos.context.application import Workload
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.safety.blast_radius import Effect, Footprint, read_pods
 from evenkeel.chaos.safety.preflight import Refusal
+from evenkeel.kube.objects.workload import Deployment
 
 Safeguard = Callable[[ExperimentContext, Victim], list[Refusal]]
 """A function that returns the reasons why a victim must not be hit now."""
@@ -26,6 +28,14 @@ def victim_footprints(context: ExperimentContext, victim: Victim, effect: Effect
 def with_effect(effect: Effect) -> Footprints:
     """Return `victim_footprints` for a fault that does not delete its victim."""
     return partial(victim_footprints, effect=effect)
+
+
+def rollout_effect(*workloads: Workload) -> Effect:
+    """Return what the rollouts of these workloads do to their pods. The strategy Recreate waits for the old ones."""
+    waits = all(
+        isinstance(workload, Deployment) and workload.spec.strategy.type == "Recreate" for workload in workloads
+    )
+    return Effect.STOPPED if waits else Effect.DELETED
 
 
 def all_pods_in(context: ExperimentContext, namespaces: Iterable[str]) -> list[Footprint]:

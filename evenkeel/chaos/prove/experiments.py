@@ -210,5 +210,4 @@ def dry_run(application: Application, planned: PlannedFault, settings: Settings,
         lacks_rights=any(plan.lacks_rights for plan in plans),
         is_unhealthy=any(plan.is_unhealthy for plan in plans),
         blast_radius=list(dict.fromkeys(service for plan in plans for service in plan.blast_radius)),
-        overlaps=[overlap for plan in plans for overlap in plan.overlaps],
     )

@@ -96,14 +96,12 @@ def restart(settings: Settings, app: Application, was_interrupted: Callable[[], 
     context = _context(settings, [app])
     pods = [pod for pod in context.app_pods() if not pod.metadata.deletion_timestamp]
     # The blast radius has the services that would lose their last Ready pod if any one of these pods were deleted.
-    radius = consent.of_footprints(
-        context, [Footprint(uids=[pod.metadata.uid], namespace=pod.namespace) for pod in pods]
-    )
-    if two_writer_risks := overlap.after_any_deletion(pods, pods):
-        raise ClusterError(f"{app} was not restarted: {two_writer_risks[0]}; scale it to zero and back yourself")
+    footprints = [Footprint(uids=[pod.metadata.uid], namespace=pod.namespace) for pod in pods]
+    profile = settings.load_profile()
+    radius = consent.of_footprints(context, footprints, profile.disruption.disposable_data)
     if radius.irreversible:
         raise ClusterError(f"{app} was not restarted: {radius.irreversible[0]}")
-    if consent.refusals(radius, settings, settings.load_profile(), disposable=context.cluster.disposable):
+    if consent.refusals(radius, settings, profile, disposable=context.cluster.disposable):
         raise ClusterError(f"{app} was not restarted, since that takes its only Ready pod; pass --accept-outage")
     original = {pod.metadata.uid for pod in pods}
     for number, pod in enumerate(sorted(pods, key=lambda pod: (pod.ready, -pod.restarts))):  # the unhealthy first

@@ -29,7 +29,6 @@ class BlastRadius(msgspec.Struct, frozen=True):
     services: list[AffectedService] = []
     error: str = ""
     footprints: Sequence[Footprint] = ()
-    overlaps: list[str] = []
     irreversible: list[Refusal] = []  # refusals that apply even with --accept-outage
 
     def describe(self) -> list[str]:

@@ -36,7 +36,7 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
 
     - Only the application's namespace, the run's namespace and those named in the policy may be disrupted, except by a
       built-in fault on a disposable cluster.
-    - The fault must not risk lasting damage, such as a pod that can't be replaced as it was (`radius.irreversible`).
+    - The fault must not risk lasting damage, such as erased data or a failed Job (`radius.irreversible`).
     - A fault that is meant to test the application must hit one of its Ready pods.
     - The fault's own safety checks must pass, and the user must have accepted the outage of each service in `radius`.
       This rule is skipped for a fault that the policy lists under `disruption.beyond`.
@@ -135,11 +135,9 @@ def recheck(run: ExperimentRun) -> None:
 def _accept(run: ExperimentRun, victim: Victim) -> None:
     """Make `victim` the run's victim, and record its blast radius. Raises `RefusedError` if it must not be hit."""
     selection.require_labels(run.context, victim)
-    radius = consent.blast_radius(run.context, run.fault, victim)
+    radius = consent.blast_radius(run.context, run.fault, victim, run.profile.disruption.disposable_data)
     if refused := refusals(run, victim, radius):
         raise RefusedError(refused)
-    for overlap in radius.overlaps:
-        progress.report(f"risk to data: {overlap}")
     run.victim = victim
     run.injection.footprints = radius.footprints
     run.injection.blast_radius = radius.describe()

@@ -16,8 +16,9 @@ import msgspec
 from evenkeel.chaos.context.application import Workload
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.faults.changes.edit import Edit, Manifest, fields
+from evenkeel.chaos.faults.disruption import rollout_effect
 from evenkeel.chaos.faults.pods.revisions import rollout_bounds
-from evenkeel.chaos.safety.blast_radius import LIST_TIMEOUT_S, Footprint
+from evenkeel.chaos.safety.blast_radius import LIST_TIMEOUT_S, Effect, Footprint
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.merging import value_at
 from evenkeel.kube.node_matching import matches_node_affinity, toleration_matches
@@ -64,7 +65,9 @@ def _of_workload(context: ExperimentContext, old: Workload, new: Workload, chang
     if changed & _ROLLOUT:  # the rollback is a rollout too, with the old strategy
         still_serving -= max(rollout_bounds(workload).unavailable for workload in (old, new))
     hit = _of_pods(pods, old.namespace, desired_replicas(old) - still_serving if still_serving > 0 else math.inf)
-    return msgspec.structs.replace(hit, scaled_down_by=max(desired_replicas(old) - desired_replicas(new), 0))
+    removed = desired_replicas(old) - desired_replicas(new)
+    effect = Effect.DELETED if removed else rollout_effect(old, new)
+    return msgspec.structs.replace(hit, scaled_down_by=max(removed, 0), effect=effect, once=not changed & _ROLLOUT)
 
 
 def _of_daemon_set(context: ExperimentContext, old: DaemonSet, new: DaemonSet, changed: set[str]) -> Footprint:
@@ -112,9 +115,8 @@ def _of_service(context: ExperimentContext, old: Service, new: Service, changed:
     # A pod that another fault has hit may still look Ready, but can't take over a port.
     serving = [pod for pod in pods if not context.is_lost_to_others(pod)]
     ports_still_served = {port for pod in serving for port in _served_ports(new, pod.labels, pod.spec)}
-    return _of_pods(
-        (pod for pod in pods if _served_ports(old, pod.labels, pod.spec) - ports_still_served), old.namespace
-    )
+    unselected = (pod for pod in pods if _served_ports(old, pod.labels, pod.spec) - ports_still_served)
+    return msgspec.structs.replace(_of_pods(unselected, old.namespace), effect=Effect.NONE)
 
 
 def _of_node(context: ExperimentContext, old: Node, new: Node, changed: set[str]) -> Footprint:

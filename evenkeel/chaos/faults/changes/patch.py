@@ -37,6 +37,16 @@ from evenkeel.kube.rest import Rest, RestError, retry_on_conflict
 
 PATCHED = "patched"
 POLL_S = 0.5
+# A patch of these changes what pods receive or may do, and deletes none.
+_INERT_KINDS = (*stale_pods.KINDS, "Service", "Endpoints", "ResourceQuota")
+_INERT_GROUPS = (
+    "networking.k8s.io",
+    "gateway.networking.k8s.io",
+    "discovery.k8s.io",
+    "rbac.authorization.k8s.io",
+    "networking.istio.io",
+    "security.istio.io",
+)
 
 _applied: WeakValueDictionary[Path, Patch] = WeakValueDictionary()  # applied patches by edit file, oldest first
 
@@ -142,7 +152,7 @@ class Patch(Fault):
             # The policy must permit disruption in the object's namespace, unless the object is a workload. Naming a
             # workload is permission enough, as with --app.
             namespaces=lambda _: [namespace] if namespace and not named.workload else [],
-            may_delete_pods=named.kind not in (*stale_pods.KINDS, "Service", "NetworkPolicy.networking.k8s.io"),
+            may_delete_pods=named.kind not in _INERT_KINDS and resource.group not in _INERT_GROUPS,
             only_pods=namespace not in ("", "kube-system"),
         )
         self.persistence = Persistence(self._lasts)

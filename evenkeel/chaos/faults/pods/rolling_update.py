@@ -21,7 +21,7 @@ from evenkeel.chaos.context import application
 from evenkeel.chaos.context.aim import NamedWorkloads
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults import pod_deletion
-from evenkeel.chaos.faults.disruption import FaultDisruption
+from evenkeel.chaos.faults.disruption import FaultDisruption, rollout_effect
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observation import Observation, RecoveryStep
@@ -114,7 +114,7 @@ def _footprint(context: ExperimentContext) -> Footprint:
         raise ClusterError(f"{context.app}: {error}") from error
     kept = revisions.kept_pods(workload)
     uids = {pod.metadata.uid for pod in context.app_pods() if pod.name not in kept}
-    return Footprint(uids=uids, namespace=context.app_namespace, max_pods=unavailable)
+    return Footprint(uids=uids, namespace=context.app_namespace, max_pods=unavailable, effect=rollout_effect(workload))
 
 
 def _parts(context: ExperimentContext, victim: Victim) -> list[tuple[ExperimentContext, Victim]]:
