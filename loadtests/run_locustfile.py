@@ -2,8 +2,8 @@
 
 `evenkeel.chaos.clients.traffic.locustfile` starts this script, with its settings as JSON in $EVENKEEL_LOCUST_CONFIG.
 The script writes the records to an inherited file, one JSON array per line, in the format that
-`evenkeel.chaos.clients.traffic.recording` describes. For an error, only its type and status are recorded, because its
-message may quote a URL or a response.
+`evenkeel.chaos.clients.traffic.recording` describes. For a failed request, only the status or the type of the error is
+recorded, because its message may quote a URL or a response.
 
 The parent process changes the number of users by writing the number to standard input, as two bytes. When standard
 input is closed, the script kills its process group. The script imports nothing from `loadtests`, because the user's
@@ -314,9 +314,7 @@ def main() -> None:
     except SystemExit:
         write("error", "it exited, or needs a command-line option; set that as an environment variable")
     except Exception as error:
-        # Other messages may quote any value of the file.
-        detail = f": {error}" if isinstance(error, SyntaxError | ImportError | NameError | OSError | KeyError) else ""
-        write("error", f"{locate(error, config['locustfile'])}{detail}")
+        write("error", locate(error, config["locustfile"]), str(error))  # the parent keeps the message private
     os._exit(0)  # threads of the locustfile must not keep the process alive
 
 

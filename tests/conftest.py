@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 from hypothesis import settings
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.chaos.safety.rollback import EXTRA_PACKAGES_VARIABLE
 from evenkeel.kube.snapshot import gc_pause
 from evenkeel.lab.artifacts import ArtifactError
@@ -35,6 +36,13 @@ NEVER_RERUN = re.compile(r"^chaos/safety/|rollback|roll(ed|s)?_back|watchdog|(?<
 """The ids of rollback and watchdog tests. CPU contention exposes real races in them, so a failure always counts."""
 
 meter = cpu_contention.Meter()
+
+
+@pytest.fixture(autouse=True)
+def private_text() -> Iterator[None]:
+    """Keep a test's `quote_logs` and its private file from the next test."""
+    yield
+    free_text.reset()
 
 
 def lab_required() -> bool:

@@ -26,6 +26,7 @@ from evenkeel.audit.opening import (
 )
 from evenkeel.audit.part import Narrowing, mismatch
 from evenkeel.audit.verdict import ControlOutcome
+from evenkeel.base.confidentiality import free_text
 from evenkeel.base.profile.acceptance import WEAKNESS_KINDS
 from evenkeel.base.result.model import Part
 from evenkeel.base.wording import did_you_mean, one_line
@@ -125,6 +126,8 @@ class AuditSession:
                 self._narrow(Part(owners=owners, namespace=namespace))
         except InputError as error:
             raise pytest.UsageError(str(error)) from error
+        cluster = self.input.cluster
+        free_text.choose(self.input.profile.quote_logs, disposable=cluster is not None and cluster.disposable)
         self._check_monitoring()
         self.config.stash[HEADER_KEY] = run_header(self.input, self.part)
 

@@ -17,7 +17,7 @@ from evenkeel.audit.control import LAYERS, SEVERITIES, Control
 from evenkeel.audit.expect import Expect, Finding, NotApplicable, NotMeasuredError
 from evenkeel.audit.part import Narrowing
 from evenkeel.audit.waivers import NO_WAIVERS, Waivers
-from evenkeel.base.confidentiality import redact
+from evenkeel.base.confidentiality import free_text, redact
 from evenkeel.base.inputs.limits import LimitError
 from evenkeel.base.result.matrix import MATRIX_CONTROL
 from evenkeel.base.result.model import Doubt
@@ -164,7 +164,7 @@ def compute_outcome(
         case pytest.skip.Exception():
             unknown_reasons.append(Reason(ReasonCode.NONE, error_text))
         case _:
-            aborted.reason = f"the control raised an error: {type(error).__name__}: {error_text}"
+            aborted.reason = f"the control raised an error: {free_text.explain(error, control.id)}"
             aborted.error = error
             return aborted
 

@@ -12,6 +12,7 @@ from typing import Annotated, Any
 import typer
 from typer.core import TyperGroup
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.base.installation.version import own_version
 from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED
 from evenkeel.cli import help_layout
@@ -169,6 +170,9 @@ def main() -> None:
             command_path = getattr(getattr(error, "ctx", None), "command_path", "evenkeel")
             sys.stderr.write(f"ERROR: {' '.join(message().split())} (see {command_path} --help)\n")
         raise SystemExit(EXIT_BAD_INPUT) from None
+    finally:
+        if note := free_text.note():
+            sys.stderr.write(f"{note}\n")
     raise SystemExit(_upload_runs(int(exit_code or 0)))
 
 

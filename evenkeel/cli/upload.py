@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.base.result.model import State
 from evenkeel.report import runs
 from evenkeel.report.history.stores import Bucket, StoreError
@@ -64,5 +65,7 @@ def _marker_content(store_url: str, directory: Path) -> str:
 def _upload_run(bucket: Bucket, directory: Path, base: Path) -> None:
     """Upload the files of one run. run.json is last, so its presence implies that the others exist."""
     files = [file for file in sorted(directory.rglob("*")) if file.is_file() and not file.name.startswith(".")]
+    private = free_text.directory().resolve()  # $EVENKEEL_STATE may be within the run
+    files = [file for file in files if file.resolve().parent != private]
     for file in sorted(files, key=lambda file: file == directory / runs.RUN_FILE):
         bucket.write(file.relative_to(base).as_posix(), file.read_bytes())

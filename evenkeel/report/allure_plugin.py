@@ -19,7 +19,7 @@ import msgspec
 import pytest
 from allure_commons.model2 import Attachment, Label, Link, Status, StatusDetails
 
-from evenkeel.base.confidentiality import private_files, redact
+from evenkeel.base.confidentiality import free_text, private_files, redact
 from evenkeel.base.result.model import Control, Experiment, Load, State
 from evenkeel.report import allure, failed_tests, overwriting, timeline, wording
 from evenkeel.report.recorder import MEASUREMENT_PROPERTIES, Recorder
@@ -36,6 +36,7 @@ class AllureResults:
         self._recorder = recorder
         self._directory = Path(config.getoption("allure_report_dir")).absolute()
         self._item: pytest.Item | None = None
+        self._cause = ""  # what may be shown of that test's first exception
         self._uncollected = list(recorder.failures.values())  # no test has run yet
 
     def register(self) -> None:
@@ -52,8 +53,13 @@ class AllureResults:
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_protocol(self, item: pytest.Item) -> Generator[None, object, object]:
         """Remember the test that runs. It is kept afterwards: an interrupted test's result is written later."""
-        self._item = item
+        self._item, self._cause = item, ""
         return (yield)
+
+    def pytest_runtest_makereport(self, item: pytest.Item, call: pytest.CallInfo[None]) -> None:
+        """Describe the test's first exception."""
+        if call.excinfo is not None and not self._cause:
+            self._cause = failed_tests.describe_error(call.excinfo.value, item.path)[0]
 
     def pytest_sessionfinish(self, exitstatus: int) -> None:
         """Write the environment, the categories, and the collection errors, which allure-pytest leaves out."""
@@ -74,7 +80,7 @@ class AllureResults:
         if self._item is None:
             return
         self._recorder.assemble()
-        _redact_failure(result)
+        _redact_failure(result, self._cause)
         if control := self._recorder.controls.get(failed_tests.name_of(self._item)):
             self._describe_control(result, control, self._item)
         for name, value in self._item.user_properties:
@@ -130,10 +136,14 @@ def _attach(name: str, body: bytes, extension: str, media_type: str) -> Any:
     return Attachment(name=name, source=file_name, type=media_type)
 
 
-def _redact_failure(result: Any) -> None:
-    """Redact pytest's error message and drop its traceback, which shows the values of arguments."""
+def _redact_failure(result: Any, cause: str = "") -> None:
+    """Drop the tracebacks of a result and its steps, and leave of their messages what may be shown, or `cause`."""
     if result.statusDetails is not None:
-        result.statusDetails = StatusDetails(message=redact.message(result.statusDetails.message or ""))
+        message = result.statusDetails.message or ""
+        shown = message if free_text.is_quoted() else cause or free_text.quote(message, str(result.name))
+        result.statusDetails = StatusDetails(message=redact.message(shown))
+    for step in result.steps:
+        _redact_failure(step)
 
 
 def _make_printable(result: Any) -> None:

@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from pathlib import Path
 from textwrap import shorten
-from traceback import extract_tb
+from traceback import extract_tb, walk_tb
 
 import pytest
 
-from evenkeel.base.confidentiality import redact
+from evenkeel.base.confidentiality import free_text, redact
 from evenkeel.base.installation import content
 from evenkeel.base.result.model import TESTS_LAYER, Control, Finding, Verdict
 from evenkeel.base.wording import relative_path
@@ -42,14 +42,28 @@ def name_of(node: pytest.Item | pytest.Collector) -> str:
     return f"{relative_path(str(node.path))}{separator}{within_file}"
 
 
+def is_from_evenkeel(error: BaseException) -> bool:
+    """Return whether Evenkeel's own code raised `error`, and so wrote its message.
+
+    The answer is stored in the exception, so ask before you remove frames from its traceback.
+    """
+    modules = [frame.f_globals.get("__name__", "") for frame, _ in walk_tb(error.__traceback__)]
+    raiser = next((name for name in reversed(modules) if not name.startswith("_pytest.")), "")
+    is_ours = isinstance(error, pytest.fail.Exception | pytest.UsageError | ValueError | TypeError)
+    return bool(vars(error).setdefault("_is_from_evenkeel", is_ours and raiser.startswith("evenkeel.")))
+
+
 def describe_error(error: BaseException, file: Path) -> tuple[str, int | None]:
-    """Return a one-line description of `error`, and the line of `file` at which it was raised, if it was."""
+    """Return what may be shown of `error` on one line, and the line of `file` at which it was raised, if it was."""
     if isinstance(error, pytest.Collector.CollectError) and error.__cause__ is not None:
         error = error.__cause__
     frames = [frame for frame in extract_tb(error.__traceback__) if Path(frame.filename) == file]
     line = frames[-1].lineno if frames else None
     if isinstance(error, SyntaxError) and error.filename == str(file):
         line = error.lineno
+    if not (free_text.is_quoted() or is_from_evenkeel(error)):
+        statement = f" at `{frames[-1].line}`" if frames and frames[-1].line else ""
+        return free_text.describe(error, f"{file.name}:{line}" if line else file.name) + statement, line
     # Further lines show the values that an assertion compared, which may come from the cluster.
     text = str(error).strip().partition("\n")[0] or (frames[-1].line if frames else "")
     return f"{type(error).__name__}: {text}" if text else type(error).__name__, line

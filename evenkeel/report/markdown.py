@@ -47,6 +47,7 @@ def render(run: Run) -> str:
                 "Timings": run.timings,
                 "Started": wording.format_time(run.started),
                 "Run": run.id,
+                "Text of logs and exceptions": run.private_text,
             },
             rows=rows,
             scenarios=matrix.columns(rows),

@@ -11,7 +11,7 @@ from datetime import datetime, timedelta
 
 import msgspec
 
-from evenkeel.base.confidentiality import redact
+from evenkeel.base.confidentiality import free_text, redact
 from evenkeel.base.result.model import Experiment, parse_timestamp
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.history.pod_output import MAX_LINES, TIMEOUT_S, logs
@@ -50,7 +50,7 @@ class _Event(msgspec.Struct, rename="camel"):
 
 
 def read(run: ExperimentRun, result: Experiment, *, with_logs: bool) -> dict[str, str]:
-    """Return the redacted text of each attachment by its title. The result is empty if nothing was injected."""
+    """Return what may be shown of each attachment, by its title. The result is empty if nothing was injected."""
     if result.injected is None or result.finished is None:
         return {}
     start, end = parse_timestamp(result.injected) - _MARGIN, parse_timestamp(result.finished) + _MARGIN
@@ -58,10 +58,12 @@ def read(run: ExperimentRun, result: Experiment, *, with_logs: bool) -> dict[str
     if with_logs:
         try:
             for pod in _pods(run):
-                texts.update(logs(run.context.rest, pod, {"sinceTime": f"{start:%Y-%m-%dT%H:%M:%SZ}"}))
+                for title, text in logs(run.context.rest, pod, {"sinceTime": f"{start:%Y-%m-%dT%H:%M:%SZ}"}):
+                    is_private = text and not free_text.is_quoted()
+                    texts[title] = free_text.keep(text, title) if is_private else redact.application_log(text)
         except ClusterError as error:
             texts["Logs"] = f"not read: {error}"
-    return {title: redact.application_log(text) for title, text in texts.items() if text}
+    return {title: text for title, text in texts.items() if text}
 
 
 def _events(run: ExperimentRun, start: datetime, end: datetime) -> str:
@@ -83,11 +85,15 @@ def _events(run: ExperimentRun, start: datetime, end: datetime) -> str:
         for event in events:
             if times := [at for at in event.times() if start <= at <= end]:
                 subject = event.involved_object
-                found.append((times[0], f"{event.type} {event.reason} {subject.kind} {subject.name}: {event.message}"))
+                found.append((times[0], f"{event.type} {event.reason} {subject.kind} {subject.name}", event.message))
     if len(found) > MAX_LINES:
         problems.append(f"only the last {MAX_LINES} of {len(found):,} are shown")
     found.sort(key=lambda entry: entry[0])
-    return "\n".join([*problems, *(f"{at:%H:%M:%S} {text}" for at, text in found[-MAX_LINES:])])
+    shown = [f"{at:%H:%M:%S} {what}" for at, what, _ in found[-MAX_LINES:]]
+    whole = "\n".join(f"{at:%H:%M:%S} {what}: {message}" for at, what, message in found[-MAX_LINES:])
+    if shown and not free_text.is_quoted():  # the Event of a failed probe quotes the response
+        return "\n".join([*problems, *shown, f"Their messages: {free_text.keep(whole, 'Events')}"])
+    return redact.application_log("\n".join([*problems, whole]))
 
 
 def _pods(run: ExperimentRun) -> list[Pod]:

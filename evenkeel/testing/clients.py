@@ -11,7 +11,7 @@ import copy
 import math
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -20,6 +20,7 @@ from typing import Protocol, Self, TypeVar
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.base.profile.fields import Traffic
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import ongoing_outages
@@ -68,6 +69,7 @@ class Figures:
         self.name = name
         self._read = read  # its argument says whether to wait for the calls in flight
         self._fault = fault
+        self._messages: Mapping[float, str] = {}  # as `Schedule.messages`
 
     def __repr__(self) -> str:
         try:
@@ -91,10 +93,20 @@ class Figures:
     def errors(self) -> dict[str, int]:
         """The number of failed calls for each error message, the most frequent first.
 
-        Credentials are removed from the messages.
+        You can compare a message, such as "ConnectionError: refused", without what looks like a credential. Unless the
+        policy has `quote_logs: true`, a failed assertion prints only the type of the exception.
         """
         __tracebackhide__ = True
-        return self._figure("errors", figures.errors)
+        return self._figure("errors", self._errors_with_messages)
+
+    def _errors_with_messages(self, span: Span) -> dict[str, int]:
+        calls = [
+            replace(call, error=free_text.Message.of(text, call.error))
+            if call.error and (text := self._messages.get(call.start))
+            else call
+            for call in span.history.calls
+        ]
+        return figures.errors(replace(span, history=replace(span.history, calls=calls)))
 
     @property
     def succeeded(self) -> int:
@@ -166,7 +178,9 @@ class Figures:
             problem = "" if name in named else f"no such request was sent, only {', '.join(named) or 'none'}"
             return replace(history, calls=named.get(name, ()), problem=history.problem or problem)
 
-        return Figures(name, read, self._fault)
+        named = Figures(name, read, self._fault)
+        named._messages = self._messages
+        return named
 
     @property
     def _title(self) -> str:
@@ -268,6 +282,7 @@ class FunctionClient(Client):
     def __init__(self, schedule: Schedule) -> None:
         super().__init__(schedule.name, schedule.interval_s + 2 * schedule.timeout_s)
         self._schedule = schedule
+        self._messages = schedule.messages
 
     def _start(self, *, disturbed: bool) -> float:
         __tracebackhide__ = True

@@ -15,7 +15,7 @@ from types import TracebackType
 import pytest
 
 from evenkeel.base import progress
-from evenkeel.base.confidentiality import redact
+from evenkeel.base.confidentiality import free_text, redact
 from evenkeel.base.crash import InternalError
 from evenkeel.base.result.model import Verdict
 from evenkeel.chaos.checks.verdict import Decision
@@ -25,7 +25,7 @@ from evenkeel.report import failed_tests
 from evenkeel.testing import attachments, terminal, timeline
 from evenkeel.testing.api import Chaos
 from evenkeel.testing.block_record import BlockRecord
-from evenkeel.testing.clients import recorded_calls
+from evenkeel.testing.clients import Journey, recorded_calls
 
 _HIDDEN_PACKAGES = ("evenkeel", "contextlib")
 
@@ -135,8 +135,12 @@ class Reporting:
         fixtures = getattr(item, "fixturenames", ())
         records = [record for record in self._records if record.closed is None or record.fixture in ("", *fixtures)]
         if call.excinfo is not None and "chaos" in fixtures and not item.config.getoption("fulltrace", default=False):
+            failed_tests.is_from_evenkeel(call.excinfo.value)
             call.excinfo = _without_our_frames(call.excinfo, item.path)
         report = yield
+        if not free_text.is_quoted() and any(isinstance(client, Journey) for client in self._clients):
+            # What pytest has captured includes the logs of the journey's libraries, and the output of its processes.
+            report.sections = [(title, free_text.keep(text, title)) for title, text in report.sections]
         if not report.passed:
             self._with_check.forget()  # the test may have ended before it could enter its blocks
         for record in records:
@@ -152,6 +156,11 @@ class Reporting:
         if report.failed and (records or "chaos" in fixtures):
             self._explain(report, records)
         return report
+
+    def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
+        """Say where the text is that the output has left out."""
+        if note := free_text.note():
+            terminalreporter.write_line(note)
 
     def _explain(self, report: pytest.TestReport, records: list[BlockRecord]) -> None:
         """Add the timeline of the faults and calls to the report of a failure, and the pod logs if they are wanted."""

@@ -16,9 +16,9 @@ from typing import NoReturn
 
 import pytest
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.chaos.clients.addresses.process import measured
 from evenkeel.chaos.clients.figures import STEADY_S
-from evenkeel.chaos.clients.functions.caller import describe
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.experiment.runner import UsageError
@@ -66,7 +66,9 @@ class _Runs(Client):
         if failure is None:
             self.calls.append(Call(self.name, start, duration_s))
         else:
-            self.calls.append(Call(self.name, start, max(duration_s, INTERVAL_S), describe(failure)))
+            self.calls.append(
+                Call(self.name, start, max(duration_s, INTERVAL_S), free_text.describe(failure, self.name))
+            )
             if self.first_failure is None:
                 self.first_failure = failure
         time.sleep(max(0.0, INTERVAL_S - duration_s))

@@ -10,8 +10,8 @@ from typing import TypeVar, overload
 
 import pytest
 
-from evenkeel.base.confidentiality import redact
-from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe, is_unfinished, name_of
+from evenkeel.base.confidentiality import free_text
+from evenkeel.chaos.clients.functions.caller import Attempt, Caller, is_unfinished, name_of
 
 T = TypeVar("T")
 
@@ -108,7 +108,7 @@ def _failure(condition: Callable[[], object], attempt: Attempt) -> str:
     if isinstance(attempt.error, _ENDS_THE_TEST):
         raise attempt.error
     if attempt.error is not None:
-        return f"raised {describe(attempt.error)}"
+        return f"raised {free_text.explain(attempt.error, name_of(condition))}"
     value = attempt.value
     if isinstance(value, Iterator | AsyncIterator) or is_unfinished(value):
         raise TypeError(
@@ -116,4 +116,7 @@ def _failure(condition: Callable[[], object], attempt: Attempt) -> str:
         )
     if failure := attempt.returned_failure():
         return f"returned {failure}"
-    return "" if value else f"returned {redact.message(repr(value))}"
+    if value:
+        return ""
+    is_plain = type(value).__module__ == "builtins"  # such as None or []; another object may show a response
+    return f"returned {value!r}" if is_plain else f"returned a false {type(value).__name__}"

@@ -16,11 +16,11 @@ import pytest
 import yaml
 
 from evenkeel.audit.header import profile_header
+from evenkeel.base.confidentiality.free_text import with_message
 from evenkeel.base.profile import ProfileError, from_dict, load
 from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.verdict import decide
-from evenkeel.chaos.clients.functions.caller import describe
 from evenkeel.chaos.clients.functions.journeys import JourneyError
 from evenkeel.chaos.clients.traffic.objectives import ObjectiveError
 from evenkeel.chaos.context.settings import Settings
@@ -176,7 +176,7 @@ def test_a_password_in_an_address_is_in_no_report_and_no_error(tmp_path: Path) -
     with pytest.raises(ProfileError) as refusal:
         load(policy=policy)
     assert "hunter2" not in str(refusal.value)
-    assert "hunter2" not in describe(OSError("can't reach shop:hunter2@tcp(127.0.0.1:1), nor Uid=shop;Pwd=hunter2"))
+    assert "hunter2" not in with_message(OSError("can't reach shop:hunter2@tcp(127.0.0.1:1), nor Uid=shop;Pwd=hunter2"))
 
 
 @pytest.mark.parametrize("kind", ["Deployment", "Job"])

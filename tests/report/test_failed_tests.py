@@ -118,10 +118,10 @@ def test_a_failure_has_its_line_and_cause(audited: tuple[Path, subprocess.Comple
     findings = {c.id: c.findings[0] for c in runs.read_run(audited[0] / "run.json").controls if c.id in FAILED}
     wrong_call = findings["own/test_call.py"]
     assert (wrong_call.file, wrong_call.line) == ("own/test_call.py", 3)
-    assert "missing 3 required keyword-only arguments" in wrong_call.message
+    assert wrong_call.message == "could not be collected: TypeError at `@control('APP-902', 'A claim')`"
     assert findings["own/test_syntax.py"].line == 2
-    assert "No module named 'no_such_module'" in findings["own/test_import.py"].message
-    assert findings["own/test_plain.py::test_false"].message == "failed: AssertionError: assert False"
+    assert "ModuleNotFoundError (no_such_module)" in findings["own/test_import.py"].message
+    assert findings["own/test_plain.py::test_false"].message == "failed: AssertionError at `assert False`"
 
 
 def test_evidence_closes_a_failure_once_its_test_passes(audited: tuple[Path, subprocess.CompletedProcess[str]]) -> None:

@@ -102,6 +102,7 @@ def test_it(chaos):
         pass
     assert calls.max_outage_s < 0.5
 """
+    Path("evenkeel.yaml").write_text("quote_logs: true")
     session = run(tests, f"{ALLOW} --run-dir=out --pod-logs -pallure_pytest --alluredir=allure")
     assertion, timeline = session.failures["it"].split(" Timeline ")
     assert ">       assert calls.max_outage_s < 0.5" in assertion

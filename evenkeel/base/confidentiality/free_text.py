@@ -20,18 +20,34 @@ from evenkeel.base.confidentiality import private_files, redact
 from evenkeel.base.installation.state import state_directory
 from evenkeel.base.wording import printable
 
-FOLDER = "private"
 MAX_QUOTE_LENGTH = 300
-MAX_FILE_BYTES = 20 * 2**20
+MAX_FILE_BYTES = 10 * 2**20
 KEEP_DAYS = 30
 
 
 class ReportedError(Exception):
-    """Stands for an exception of another process. `kind` may be shown, and the message is free text."""
+    """Stands for an error of another process or of a server. `kind` may be shown, and the message is free text."""
 
     def __init__(self, kind: str, message: str) -> None:
         super().__init__(message)
         self.kind = kind
+
+
+class Message(str):
+    """Free text that a user's test can compare, and that pytest does not print when the comparison fails."""
+
+    __slots__ = ("_shown",)
+    _shown: str
+
+    @classmethod
+    def of(cls, text: str, shown: str) -> Message:
+        """Return `text`, with `shown` as its `repr`."""
+        message = cls(text)
+        message._shown = shown
+        return message
+
+    def __repr__(self) -> str:
+        return repr(self._shown if self._shown == self else f"{self._shown}: (private)")
 
 
 class _PrivateFile:
@@ -67,12 +83,17 @@ _file = _PrivateFile()
 _is_quoted = False
 
 
+def directory() -> Path:
+    """Return the absolute path of the folder with the private files of all runs."""
+    return state_directory() / "private"
+
+
 def _new_path() -> Path:
     """Return an unused path in the private folder, from which files older than `KEEP_DAYS` are removed."""
-    folder = state_directory() / FOLDER
+    folder = directory()
     folder.parent.parent.mkdir(parents=True, exist_ok=True)
-    for directory in (folder.parent, folder):
-        directory.mkdir(mode=private_files.DIRECTORY_MODE, exist_ok=True)
+    for level in (folder.parent, folder):
+        level.mkdir(mode=private_files.DIRECTORY_MODE, exist_ok=True)
     for old in folder.glob("????????T??????Z-????.txt"):
         with suppress(OSError):
             if time.time() - old.lstat().st_mtime > KEEP_DAYS * 86_400:
@@ -103,6 +124,11 @@ def location() -> str:
         return ""
     home = os.path.expanduser("~")  # noqa: PTH111 - `Path.home` raises for a user without a home
     return f"~/{_file.path.relative_to(home)}" if _file.path.is_relative_to(home) else str(_file.path)
+
+
+def note() -> str:
+    """Return the sentence that says where the private text is, or an empty string if there is none."""
+    return f"The text of logs and exceptions is private: {location()}" if location() else ""
 
 
 def keep(text: str, source: str) -> str:
@@ -136,9 +162,20 @@ def describe(error: BaseException, source: str = "") -> str:
     """
     if _is_quoted or _is_ours(error):
         return with_message(error)
-    if message := _message(error):
-        keep(message, f"{source}: {kind_of(error)}" if source else kind_of(error))
+    _keep_message(error, source)
     return kind_of(error)
+
+
+def explain(error: BaseException, source: str = "") -> str:
+    """Return the result of `describe`, followed by where the message is. Use this for an error that ends something."""
+    if _is_quoted or _is_ours(error):
+        return with_message(error)
+    return ": ".join(filter(None, (kind_of(error), _keep_message(error, source))))
+
+
+def _keep_message(error: BaseException, source: str) -> str:
+    message = _message(error)
+    return message and keep(message, f"{source}: {kind_of(error)}" if source else kind_of(error))
 
 
 def with_message(error: BaseException) -> str:
@@ -148,10 +185,12 @@ def with_message(error: BaseException) -> str:
 
 
 def kind_of(error: BaseException) -> str:
-    """Return an exception's type, with the HTTP status or the exit code if it has one."""
+    """Return an exception's type, with its HTTP status, its exit code or the module that is missing."""
     if isinstance(error, ReportedError):
         return error.kind
     name = type(error).__name__
+    if isinstance(error, ModuleNotFoundError) and error.name:
+        return f"{name} ({error.name})"
     with suppress(Exception):  # a property of a foreign class may raise anything
         if type(code := getattr(error, "returncode", None)) is int:
             return f"{name} (exit code {code})"
@@ -167,7 +206,10 @@ def _is_ours(error: BaseException) -> bool:
 
 
 def _message(error: BaseException) -> str:
-    text = str(error)
+    try:
+        text = str(error)
+    except Exception:  # a foreign class may fail to format itself
+        return ""
     if command := getattr(error, "cmd", None):  # a subprocess error, whose arguments may include a password
         text = text.replace(str(command), str(command[0]) if isinstance(command, list | tuple) else redact.HIDDEN)
     return text[: redact.MAX_MESSAGE_LENGTH]

@@ -597,6 +597,9 @@ class Run(Struct, kw_only=True):
         list[str],
         Meta(description="what could not be read at all, such as a broken manifest; then nothing is a `pass`"),
     ] = []
+    private_text: Annotated[
+        str, Meta(description="the file on the run's machine with the text of logs and exceptions that is left out")
+    ] = ""
     summary: Summary = Summary()
 
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from functools import cache
 from pathlib import Path
 from typing import Any
@@ -14,6 +15,7 @@ from typing import Any
 import msgspec
 
 from evenkeel.base import profile as profiles
+from evenkeel.base.confidentiality import free_text
 from evenkeel.base.profile import Profile, measurements, on_kind, policy_file
 from evenkeel.base.wording import relative_path
 from evenkeel.chaos.context import application
@@ -24,7 +26,7 @@ from evenkeel.chaos.context.edges import parse as parse_edges
 from evenkeel.kube import clusters
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters import detection, discovery
-from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.clusters.namespace import select_namespace
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.rest import Rest
@@ -104,6 +106,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         """Return the requested or detected profile, with the policy and the file of measured dependencies applied.
 
         On a copy of an environment on kind, settings that refer to real systems or to absent Services are left out.
+        Loading the profile also puts its `quote_logs` into effect.
 
         Raises:
             ClusterError: The cluster can't be reached to detect its distribution.
@@ -113,6 +116,8 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         profile = _load_profile(self.profile, policy, Path.cwd(), self.cluster, self.kubeconfig, self.context)
         if on_kind.applies(self.cluster, self.environment):
             profile = self._with_installed_probes(on_kind.adapt(profile))
+        with suppress(ClusterError):  # the cluster may not exist yet
+            free_text.choose(profile.quote_logs, disposable=_is_disposable(self.cluster, self.kubeconfig, self.context))
         return measurements.add_to_profile(profile.for_namespace(self.namespace), self.dependencies_path)
 
     def _with_installed_probes(self, profile: Profile) -> Profile:
@@ -169,6 +174,11 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
 
         # The prober that writes them works in another directory.
         return Path(self.run_directory).absolute() if self.run_directory else state_directory() / "samples"
+
+
+@cache
+def _is_disposable(provider: str, kubeconfig: str, context: str) -> bool:
+    return clusters.open_cluster(provider, kubeconfig, context).disposable
 
 
 @cache

@@ -1,4 +1,7 @@
-"""Reads the logs and the warning Events of pods, and finds the lines that they did not have while undisturbed."""
+"""Reads the logs and the warning Events of pods, and finds the lines that they did not have while undisturbed.
+
+All results are free text: pass them through `free_text` before they are shown or saved.
+"""
 
 from __future__ import annotations
 

@@ -14,6 +14,7 @@ from math import ceil
 
 from msgspec.structs import replace
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history import pod_output
 from evenkeel.chaos.prove.model import Application, Service
@@ -41,14 +42,20 @@ class OutputReader:
             self._usual_shapes[name] = set(pod_output.lines_by_shape(self._logs(application.services[name], {})))
 
     def read(self, application: Application, trial: Trial) -> dict[str, list[str]]:
-        """Return the new Events and log lines of each disturbed service. Call this before a repair deletes the pods."""
+        """Return the new Events and log lines of each disturbed service, or one line that says where they are.
+
+        Call this before a repair deletes the pods.
+        """
         warnings = pod_output.warnings(self._context.rest, application.namespaces) - self._warnings
         output = {}
         for name in application.affected(trial.fault):
             uids = {pod.uid for pod in trial.pods_of(name)}
             events = pod_output.new_lines(f"Event: {text}" for uid, text in warnings if uid in uids)
             logs = self._logs(application.services[name], {"sinceSeconds": ceil(time.monotonic() - trial.injected)})
-            output[name] = [*events, *pod_output.new_lines(logs, self._usual_shapes[name])]
+            lines = [*events, *pod_output.new_lines(logs, self._usual_shapes[name])]
+            if lines and not free_text.is_quoted():
+                lines = [free_text.keep("\n".join(lines), f"New Events and log lines of {name}")]
+            output[name] = lines
         return output
 
     def _logs(self, service: Service, period: Mapping[str, int]) -> Iterator[str]:

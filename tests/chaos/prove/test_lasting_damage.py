@@ -12,6 +12,7 @@ from typing import Any
 
 import pytest
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.base.profile import Profile
 from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.matrix import Scenario
@@ -80,6 +81,7 @@ def test_work_that_is_wrong_until_a_caller_restarts_is_one_weakness_with_the_mes
     def check() -> None:
         raise AssertionError("delivered twice, password=hunter2")
 
+    free_text.choose(True, disposable=False)
     run = rehearse(Scenario.ROLLOUT, DB, work={"buy": settle([check], 5, 0)}, resumed={"buy": WEB})
     assert keys(run) == [(WeaknessKind.WORK_LOST, WEB, "")]
     assert "delivered twice" in run.findings.weaknesses.confirmed[0].evidence

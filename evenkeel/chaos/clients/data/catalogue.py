@@ -6,11 +6,11 @@ import importlib
 import pkgutil
 from functools import cache
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.base.installation.version import install_hint
 from evenkeel.base.wording import did_you_mean
 from evenkeel.chaos.clients.data import systems
 from evenkeel.chaos.clients.data.system import DataError, System, display_url
-from evenkeel.chaos.clients.functions.caller import describe
 
 
 @cache
@@ -46,5 +46,5 @@ def find(url: str, run: str = "") -> System:
             f"to check {display_url(url)}, install its client library: {install_hint(system_class.extra)} ({error})"
         ) from error
     except Exception as error:  # each client library has its own exception for an invalid URL
-        reason = str(error) if isinstance(error, DataError) else describe(error)
-        raise DataError(f"{display_url(url)} can't be used: {reason}") from error
+        reason = str(error) if isinstance(error, DataError) else free_text.explain(error, "Data store")
+        raise DataError(f"{display_url(url)} can't be used: {reason}") from None

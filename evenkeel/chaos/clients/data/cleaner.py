@@ -11,9 +11,9 @@ import json
 import signal
 import sys
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.chaos.clients.data.catalogue import find
 from evenkeel.chaos.clients.data.system import BULK_TIMEOUT_S
-from evenkeel.chaos.clients.functions.caller import describe
 
 if __name__ == "__main__":
     try:
@@ -23,4 +23,4 @@ if __name__ == "__main__":
         system.connect()
         system.remove()
     except Exception as error:
-        sys.exit(describe(error))
+        sys.exit(free_text.explain(error, "Deletion of test data"))

@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 from typing import Self, TypeVar, cast
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.chaos.clients.data.catalogue import find
 from evenkeel.chaos.clients.data.system import (
     BULK_TIMEOUT_S,
@@ -24,7 +25,7 @@ from evenkeel.chaos.clients.data.system import (
     System,
     display_url,
 )
-from evenkeel.chaos.clients.functions.caller import Caller, describe
+from evenkeel.chaos.clients.functions.caller import Caller
 from evenkeel.chaos.safety.cancellation import environment_outside_job
 
 T = TypeVar("T")
@@ -49,7 +50,7 @@ class Session:
                 try:
                     self._system.connect()
                 except Exception as error:
-                    raise RefusedWriteError(describe(error)) from error
+                    raise RefusedWriteError(free_text.with_message(error)) from error
                 self._is_connected = True
             try:
                 if self._is_closed:
@@ -171,13 +172,13 @@ def new_session(store: DataStore) -> Session:
 def call_within(seconds: float, function: Callable[[], T]) -> T:
     """Call `function` in another thread, and return its result.
 
-    Raises `DataError` if the function fails or takes longer than `seconds`. The error's message contains no
-    credentials.
+    Raises `DataError` if the function fails or takes longer than `seconds`.
     """
     with closing(Caller()) as caller:
         attempt = caller.start(function)
         if not attempt.ends_by(time.monotonic() + seconds):
             raise DataError(f"no response within {seconds:g} s")
-    if attempt.error is not None:
-        raise DataError(describe(attempt.error).removeprefix("RefusedWriteError: ").removeprefix("DataError: "))
+    if (error := attempt.error) is not None:
+        cause = error.__cause__ if isinstance(error, RefusedWriteError) else None  # the driver's exception
+        raise DataError(free_text.explain(cause or error, "Data store").removeprefix("DataError: "))
     return cast(T, attempt.value)

@@ -8,7 +8,7 @@ from contextlib import suppress
 from typing import ClassVar
 from urllib.parse import parse_qsl, unquote, urlsplit
 
-from evenkeel.base.confidentiality import redact
+from evenkeel.base.confidentiality import free_text, redact
 
 TIMEOUT_S = 5.0
 """The timeout of a request in seconds. A write without a response by then is in doubt."""
@@ -22,8 +22,11 @@ class DataError(Exception):
     """The data check can't be run. The message says why and what to do."""
 
 
-class RefusedWriteError(Exception):
-    """The system rejected the write, so it was definitely not stored."""
+class RefusedWriteError(free_text.ReportedError):
+    """The system rejected the write, so it was definitely not stored. The message may quote the server."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(type(self).__name__, message)
 
 
 class System(ABC):

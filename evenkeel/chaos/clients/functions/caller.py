@@ -15,13 +15,16 @@ from queue import SimpleQueue
 from types import AsyncGeneratorType, GeneratorType
 from typing import Any
 
-from evenkeel.base.confidentiality import redact
+from evenkeel.base.confidentiality.free_text import describe
 from evenkeel.base.timing.waiting import SIGNAL_POLL_S
 from evenkeel.chaos.clients.functions.exit_codes import StartedProcesses
 
 MAX_THREADS = 100  # of one caller
-MAX_ERROR_LENGTH = 300
 BLOCKED_LOOP_S = 1.0
+
+
+class UnusableResultError(TypeError):
+    """A user's function returned something that Evenkeel can't judge."""
 
 
 def name_of(function: Callable[..., object]) -> str:
@@ -29,15 +32,6 @@ def name_of(function: Callable[..., object]) -> str:
     if isinstance(function, partial):
         return name_of(function.func)
     return getattr(function, "__name__", type(function).__name__)
-
-
-def describe(error: BaseException) -> str:
-    """Return the type and the message of an exception on one line, without credentials."""
-    text = str(error)
-    if command := getattr(error, "cmd", None):  # a subprocess error, whose arguments may include a password
-        text = text.replace(str(command), str(command[0]) if isinstance(command, list | tuple) else redact.HIDDEN)
-    message = " ".join(redact.message(text).split())[:MAX_ERROR_LENGTH]
-    return f"{type(error).__name__}: {message}" if message else type(error).__name__
 
 
 def is_unfinished(value: object) -> bool:
@@ -112,6 +106,11 @@ class Attempt:
         self._task: asyncio.Task[None] | None = None
         self._abandoned = False
         self._processes = StartedProcesses()
+
+    def exception(self) -> BaseException | None:
+        """Return the exception that the call has raised or returned, also as an item of a list or tuple."""
+        items = self.value if isinstance(self.value, list | tuple) else [self.value]
+        return next((item for item in (self.error, *items) if isinstance(item, BaseException)), None)
 
     def returned_failure(self) -> str:
         """Return the failure that `value` reports, or an empty string."""

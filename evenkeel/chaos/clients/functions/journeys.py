@@ -6,6 +6,7 @@ application accepted was really done. `settling` evaluates the checks.
 
 from __future__ import annotations
 
+import contextvars
 import hashlib
 import importlib.util
 import inspect
@@ -21,11 +22,12 @@ from types import ModuleType
 
 from msgspec.structs import replace
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.clients.addresses.process import forwarder, measured
-from evenkeel.chaos.clients.functions import connections, settling
+from evenkeel.chaos.clients.functions import connections, private_output, settling
 from evenkeel.chaos.clients.functions.burst import Burst
-from evenkeel.chaos.clients.functions.caller import Attempt, describe, name_of
+from evenkeel.chaos.clients.functions.caller import Attempt, name_of
 from evenkeel.chaos.clients.functions.pytest_process import PytestProcess
 from evenkeel.chaos.clients.functions.schedule import Schedule, error_of
 from evenkeel.chaos.clients.functions.settling import Check, Settlement
@@ -123,13 +125,15 @@ class Journey:
 
     def _call(self) -> object:
         connections.record_ports(self.ports)
-        return self._function()
+        return private_output.diverted(self._function)
 
     def _load(self) -> Callable[[], object]:
         """Return the function to call. A name that starts with `test` is run in a separate pytest process."""
         path, name = _file_of(self.reference), self.reference.partition("::")[2]
         if not self.name.startswith("test"):
-            return _function_in(path, name, self.reference)
+            private_output.install()
+            load = partial(_function_in, path, name, self.reference)
+            return contextvars.copy_context().run(private_output.diverted, load)
         self._pytest = PytestProcess(f"{path}::{name}", self.schedule.timeout_s)
         if problem := self._pytest.set_up():
             raise JourneyError(self.reference, f"{problem}; it must be one test that passes when pytest runs it alone")
@@ -138,9 +142,9 @@ class Journey:
     def _judge(self, attempt: Attempt) -> str:
         """Return why a call that ended in time failed, or an empty string. Keep any check that it returned."""
         if attempt.error is not None:
-            return describe(attempt.error)
+            return free_text.describe(attempt.error, f"Journey {self.name}")
         if self._pytest is not None:
-            # `run_test` returns the reason for a failure, or an empty string.
+            # `run_test` returns why it has no result, or an empty string.
             return str(attempt.value)
         if not (inspect.isroutine(attempt.value) or isinstance(attempt.value, partial)):  # a response may be callable
             return error_of(attempt)
@@ -209,7 +213,8 @@ def _function_in(path: Path, name: str, reference: str) -> Callable[[], object]:
     except KeyboardInterrupt:
         raise
     except BaseException as error:  # also sys.exit and pytest.skip
-        raise JourneyError(reference, f"importing the file fails ({describe(error)}); correct that") from None
+        reason = free_text.explain(error, f"Import of {path.name}")
+        raise JourneyError(reference, f"importing the file fails ({reason}); correct that") from None
     if (monkey := sys.modules.get("gevent.monkey")) and monkey.is_module_patched("threading"):
         raise JourneyError(reference, "gevent has replaced the threads that guard a fault; don't import it or locust")
     if not callable(function):

@@ -10,8 +10,10 @@ import threading
 import time
 from contextlib import closing, suppress
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.chaos.clients.functions import repeating_plugin
 from evenkeel.chaos.clients.functions.caller import Caller
+from evenkeel.chaos.clients.functions.repeating_plugin import Reply
 from evenkeel.chaos.safety.process import terminate_group
 
 SET_UP_TIMEOUT_S = 300.0
@@ -46,24 +48,29 @@ class PytestProcess:
             if not attempt.ends_by(time.monotonic() + SET_UP_TIMEOUT_S):
                 return f"collecting it and setting its fixtures up takes more than {SET_UP_TIMEOUT_S:g} s"
         if attempt.error is None:
-            return str(attempt.value)
-        self._errors.seek(0)
-        return repeating_plugin.useful_line(self._errors.read().decode(errors="replace")) or ENDED
+            reply: Reply = attempt.value
+        else:
+            self._errors.seek(0)
+            reply = Reply(ENDED, text=repeating_plugin.useful_line(self._errors.read().decode(errors="replace")))
+        return ": ".join(filter(None, (reply.problem, reply.kind, free_text.quote(reply.text, "Set-up of a journey"))))
 
     def run_test(self) -> str:
-        """Run the test once. Return why it has failed, or an empty string."""
+        """Run the test once. Return why it has no result, or an empty string. Raise `ReportedError` if it fails."""
         # A call that has timed out keeps the lock until its reply arrives, so that a later call can't read that reply.
         if not self._lock.acquire(timeout=self._timeout_s):
             return "not made: an earlier run has not returned"
         try:
             self._requests.write(b"\n")
-            return self._reply()
+            reply = self._reply()
         except (OSError, EOFError):
             if not self._stopped:
                 self._failure = ENDED
             return ENDED
         finally:
             self._lock.release()
+        if reply.kind:
+            raise free_text.ReportedError(reply.kind, reply.text)
+        return reply.problem
 
     def failure(self) -> str:
         """Return a message if the process has ended before `stop`, or else an empty string."""
@@ -87,7 +94,7 @@ class PytestProcess:
             self._replies.close()
             self._errors.close()
 
-    def _reply(self) -> str:
+    def _reply(self) -> Reply:
         if not (line := self._replies.readline()):
             raise EOFError
-        return str(json.loads(line))
+        return Reply(*json.loads(line))

@@ -9,8 +9,9 @@ from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Mappin
 from contextlib import closing
 from typing import Any
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.chaos.clients.figures import NotMeasuredError
-from evenkeel.chaos.clients.functions.caller import Caller, describe
+from evenkeel.chaos.clients.functions.caller import Caller, UnusableResultError
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.writes import LOST, NONE_ACKNOWLEDGED, anomalies
 
@@ -61,7 +62,7 @@ def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: fl
                 problem = f"no response within {timeout_s:g} s"
                 break
             if attempt.error is not None:
-                problem = describe(attempt.error)
+                problem = free_text.explain(attempt.error, "read_back")
             else:
                 read = anomalies(acknowledged, [number for number in attempt.value if number in numbers])
                 if not read[LOST]:
@@ -83,9 +84,11 @@ def _numbers(rows: Any) -> object:
     if inspect.isawaitable(rows) or (isinstance(rows, AsyncIterable) and not isinstance(rows, Iterable)):
         return _awaited_numbers(rows)
     if isinstance(rows, str | bytes):
-        raise TypeError("it returns one text; split that into its numbers")
+        raise UnusableResultError("it returns one text; split that into its numbers")
     if isinstance(rows, Mapping):
-        raise TypeError("it returns a mapping, which may have keys for absent writes; return only the stored numbers")
+        raise UnusableResultError(
+            "it returns a mapping, which may have keys for absent writes; return only the stored numbers"
+        )
     return [_number(row) for row in rows]
 
 
@@ -98,4 +101,4 @@ def _number(row: Any) -> int:
     try:
         return int(row[0] if is_row else row)
     except (TypeError, ValueError):  # their messages quote the data
-        raise TypeError(f"it returns a {type(row).__name__} that is not a number") from None
+        raise UnusableResultError(f"it returns a {type(row).__name__} that is not a number") from None

@@ -1,7 +1,7 @@
 """The child process of `PytestProcess`: pytest with a plugin that sets up one test once and reruns it on request.
 
-Each line of standard input requests one run. Each line of standard output is a JSON string with an error message, which
-is empty for a success. The first line is the result of the set-up, and each further line is the result of one run.
+Each line of standard input requests one run. Each line of standard output is a `Reply` in JSON. The first line is the
+result of the set-up, and each further line is the result of one run.
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ import unittest
 from collections.abc import Callable, Generator
 from pathlib import Path
 from queue import SimpleQueue
+from typing import NamedTuple
 
 import pytest
 
-from evenkeel.base.confidentiality import redact
-from evenkeel.chaos.clients.functions.caller import MAX_ERROR_LENGTH, describe
+from evenkeel.base.confidentiality import free_text
 
 TEARDOWN_S = 10.0
 # A project's `addopts` must not move the test to other processes, deselect it, or let it inject faults of its own.
@@ -35,10 +35,23 @@ _OVERRIDDEN = {
 }
 
 
+class Reply(NamedTuple):
+    """The result of the set-up or of a run. All fields are empty for a success."""
+
+    problem: str = ""  # in Evenkeel's words
+    kind: str = ""  # of the exception, if there is one
+    text: str = ""  # free text
+
+    @classmethod
+    def of(cls, error: BaseException, problem: str = "") -> Reply:
+        """Return the reply for an exception."""
+        return cls(problem, free_text.kind_of(error), free_text.with_message(error).partition(": ")[2])
+
+
 def useful_line(output: str) -> str:
-    """Return the line of pytest's output that names the error, without credentials. It is empty if there is none."""
+    """Return the line of pytest's output that names the error, which is free text, or an empty string."""
     lines = re.findall(r"^(?:E +|ERROR: (?!usage)|\S+: error: |(?=[\w.]+Error: ))(.+)", output, re.MULTILINE)
-    return redact.message(lines[-1])[:MAX_ERROR_LENGTH] if lines else ""
+    return lines[-1] if lines else ""
 
 
 class Repeater:
@@ -63,8 +76,8 @@ class Repeater:
         time.sleep(TEARDOWN_S)
         os.killpg(os.getpid(), signal.SIGKILL)
 
-    def _reply(self, error: str) -> None:
-        os.write(self._output, f"{json.dumps(error)}\n".encode())
+    def _reply(self, reply: Reply) -> None:
+        os.write(self._output, f"{json.dumps(reply)}\n".encode())
 
     @pytest.hookimpl(wrapper=True)
     def pytest_cmdline_main(self, config: pytest.Config) -> Generator[None, object, object]:
@@ -80,15 +93,15 @@ class Repeater:
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
         """Report a file that can't be imported, or that skips itself."""
         if not report.passed:
-            self._reply(f"collecting it has {report.outcome}: {useful_line(report.longreprtext)}".removesuffix(": "))
+            self._reply(Reply(f"collecting it has {report.outcome}", text=useful_line(report.longreprtext)))
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> bool | None:
         """Run nothing unless there is exactly one test, which fails only by raising an exception."""
         if len(session.items) != 1:
-            self._reply(f"it matches {len(session.items)} tests")
+            self._reply(Reply(f"it matches {len(session.items)} tests"))
         elif not _raises_its_failures(session.items[0]):
-            self._reply("a unittest.TestCase or a test with subtests can't be repeated")
+            self._reply(Reply("a unittest.TestCase or a test with subtests can't be repeated"))
         else:
             return None
         return True
@@ -97,8 +110,10 @@ class Repeater:
         """Report a fixture that fails, and a marker that skips the test."""
         if call.when == "setup" and call.excinfo is not None:
             error = call.excinfo.value
-            reason = f"no fixture {error.argname}" if isinstance(error, pytest.FixtureLookupError) else describe(error)
-            self._reply(f"its set-up fails ({reason})")
+            if isinstance(error, pytest.FixtureLookupError):
+                self._reply(Reply(f"its set-up fails: no fixture {error.argname}"))
+            else:
+                self._reply(Reply.of(error, "its set-up fails"))
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_call(self, item: pytest.Item) -> Generator[None, object, object]:
@@ -106,7 +121,7 @@ class Repeater:
         test = item.runtest  # not the function: the plugins for async tests take part in this call
 
         def repeat() -> None:
-            self._reply("")
+            self._reply(Reply())
             while self._requests.get():
                 self._reply(self._run(test))
 
@@ -114,12 +129,13 @@ class Repeater:
             patch.setattr(item, "runtest", repeat)
             return (yield)
 
-    def _run(self, test: Callable[[], None]) -> str:
-        """Run the test once, and return why it failed or an empty string.
+    def _run(self, test: Callable[[], None]) -> Reply:
+        """Run the test once.
 
         A test that hangs is interrupted after the timeout. Otherwise no later run could show that the outage has ended.
         """
-        signal.signal(signal.SIGALRM, lambda *_: pytest.fail(f"no response within {self._timeout_s:g} s"))
+        timeout = f"no response within {self._timeout_s:g} s"
+        signal.signal(signal.SIGALRM, lambda *_: pytest.fail(timeout))
         try:
             try:
                 signal.setitimer(signal.ITIMER_REAL, self._timeout_s, self._timeout_s)
@@ -127,8 +143,8 @@ class Repeater:
             finally:
                 signal.setitimer(signal.ITIMER_REAL, 0)
         except BaseException as error:  # also a skip, such as "the service is unreachable"
-            return describe(error)
-        return ""
+            return Reply(timeout) if getattr(error, "msg", None) is timeout else Reply.of(error)
+        return Reply()
 
 
 def _raises_its_failures(item: pytest.Item) -> bool:

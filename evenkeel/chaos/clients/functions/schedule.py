@@ -9,7 +9,8 @@ from collections.abc import Callable
 from contextlib import closing
 from functools import partial
 
-from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe, is_unfinished
+from evenkeel.base.confidentiality import free_text
+from evenkeel.chaos.clients.functions.caller import Attempt, Caller, UnusableResultError, is_unfinished
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call, CallHistory
 from evenkeel.chaos.history.poll_history import NEVER
 
@@ -45,6 +46,7 @@ class Schedule:
         self.interval_s = 1 / rate
         self.timeout_s = timeout_s
         self.last_exception: BaseException | None = None
+        self.messages: dict[float, str] = {}  # of exceptions, by the start of the call; free text, so never saved
         self._function = function
         self._judge = judge or error_of
         self._caller = Caller()
@@ -98,7 +100,7 @@ class Schedule:
                 if self._calls and self._calls[-1].error:
                     self._call()
         except Exception as error:
-            self._problem = f"the client has stopped: {describe(error)}"
+            self._problem = f"the client has stopped: {free_text.describe(error)}"
 
     def _call(self) -> None:
         """Make one call, wait for its result or its timeout, and record it. Return early after `stop`."""
@@ -118,6 +120,8 @@ class Schedule:
         if attempt.ends_by(deadline):
             self.last_exception = attempt.error
             error = self._judge(attempt) or self._bad_status(attempt.value)
+            if error and (exception := attempt.exception()) is not None:
+                self.messages[start] = free_text.with_message(exception)
             call = Call(self.name, start, attempt.ended - start, error)
         else:
             self._caller.close()
@@ -154,8 +158,10 @@ class Schedule:
 def error_of(attempt: Attempt) -> str:
     """Return why a call has failed, or an empty string. Raises `TypeError` if the function has not done its work."""
     if attempt.error is not None:
-        return describe(attempt.error)
+        return free_text.describe(attempt.error)
     value = attempt.value
     if is_unfinished(value):
-        raise TypeError(f"it returns a {type(value).__name__}, which has no outcome yet; finish it within the function")
+        raise UnusableResultError(
+            f"it returns a {type(value).__name__}, which has no outcome yet; finish it within the function"
+        )
     return "returned False" if value is False else attempt.returned_failure()

@@ -15,9 +15,11 @@ from contextlib import closing
 from functools import partial
 from typing import NamedTuple
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.base.timing.waiting import map_in_threads
 from evenkeel.chaos.clients.addresses.process import forwarder
-from evenkeel.chaos.clients.functions.caller import Attempt, Caller, describe, is_unfinished
+from evenkeel.chaos.clients.functions.caller import Attempt, Caller, is_unfinished
+from evenkeel.chaos.clients.functions.private_output import diverted
 from evenkeel.chaos.history.calls import Call
 
 Check = Callable[[], object]
@@ -41,7 +43,7 @@ class Settlement(NamedTuple):
     accepted: int  # the number of calls that returned a check
     lost: int  # the number of those calls whose check does not hold
     problem: str
-    failure: str = ""  # the redacted exception of the first check that does not hold
+    failure: str = ""  # what may be shown of the exception of the first check that does not hold
     first_lost_at: float | None = None  # when the first of the lost calls had ended, on the monotonic clock
 
 
@@ -122,14 +124,13 @@ def _confirmed(evaluate: Callable[[], _Answer | str], earlier: _Answer | None) -
 def _evaluate(check: Check, timeout_s: float, deadline: float, since: float) -> _Answer | str:
     """Call a check once, and return its answer, or a string that says why it gave none.
 
-    The string is empty if the deadline had passed before the call. It is saved in a history, so it omits the message of
-    an exception, which may quote a response.
+    The string is empty if the deadline had passed before the call.
     """
     now = time.monotonic()
     if now >= deadline:
         return ""
     with closing(Caller()) as caller:
-        attempt = caller.start(check)
+        attempt = caller.start(partial(diverted, check))
         if not attempt.ends_by(min(now + timeout_s, deadline)):
             return "no response in time"
     answer = _answer(check, attempt)
@@ -142,17 +143,8 @@ def _evaluate(check: Check, timeout_s: float, deadline: float, since: float) -> 
             may_lack_connection and gaps.was_cut_since(since)
         ):
             return RELAY_FAILED
-    return answer if isinstance(answer, str) else _Answer(answer, _failure(attempt.error))
-
-
-def _failure(error: BaseException | None) -> str:
-    """Describe a check's exception: an `AssertionError` with its message, and any other by its type only.
-
-    The user wrote an assertion's message, whereas the message of another exception may quote a response.
-    """
-    if error is None:
-        return ""
-    return describe(error) if isinstance(error, AssertionError) else type(error).__name__
+    failure = "" if attempt.error is None else free_text.describe(attempt.error, "A journey's check")
+    return answer if isinstance(answer, str) else _Answer(answer, failure)
 
 
 def _answer(check: Check, attempt: Attempt) -> bool | str:

@@ -11,7 +11,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from evenkeel.base.confidentiality import redact
+from evenkeel.base.confidentiality import free_text, redact
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.path_gaps import PathGaps, Period, add_period
 
@@ -53,6 +53,7 @@ class _Loaded(Struct, array_like=True, tag="loaded"):
 
 class _Error(Struct, array_like=True, tag="error"):
     message: str
+    text: str = ""  # of an exception
 
 
 _decoder: msgspec.json.Decoder[Request | Status | TaskException | _Loaded | _Error] = msgspec.json.Decoder(
@@ -90,7 +91,7 @@ class LocustRecording(Struct):
             case _Loaded():
                 self.hosts = [redact.address(host) for host in record.hosts]
             case _Error():
-                self.error = redact.message(record.message)
+                self.error = ": ".join(filter(None, (record.message, free_text.quote(record.text, "Locustfile"))))
 
     @property
     def until(self) -> float:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 import os
+import re
 import signal
 import sys
 import tempfile
@@ -22,7 +23,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from evenkeel.base.confidentiality import redact
+from evenkeel.base.confidentiality import free_text, redact
 from evenkeel.base.inputs import bounded_yaml
 from evenkeel.chaos.faults.files.activities import (
     Activity,
@@ -63,14 +64,25 @@ class ToolkitJob(NamedTuple):
     document: Document | None = None
 
 
+class Failure(NamedTuple):
+    """What has failed, and the message of its exception, which is free text."""
+
+    what: str
+    text: str = ""
+
+
 class Report(NamedTuple):
     """The failures so far, which the child process sends to its parent.
 
     If `ended` is False, the experiment has finished its method, and waits for `RESUME` or `ABORT`.
     """
 
-    failures: list[str]
+    failures: list[Failure]
     ended: bool = True
+
+    def shown(self) -> list[str]:
+        """Return what may be shown of each failure. Call this in the parent, which knows the policy."""
+        return [": ".join(filter(None, (what, free_text.quote(text, what)))) for what, text in self.failures]
 
 
 class _Tracker:
@@ -128,11 +140,12 @@ class _Tracker:
                 os.fsync(file.fileno())
             Path(file.name).replace(self._path)
 
-    def redacted(self, message: str) -> str:
-        """Return `message` with the experiment's secrets hidden."""
+    def redacted(self, failure: Failure) -> Failure:
+        """Return `failure` with the experiment's secrets hidden."""
+        what, text = failure
         for secret in _strings(self._secrets):
-            message = message.replace(secret, redact.HIDDEN)
-        return redact.message(message)
+            what, text = what.replace(secret, redact.HIDDEN), text.replace(secret, redact.HIDDEN)
+        return Failure(redact.message(what), text)
 
 
 class _ExperimentTracker(_Tracker):
@@ -217,8 +230,9 @@ class _ExperimentTracker(_Tracker):
             super().save()
 
 
-def _execute(document: Document, cluster: ClusterAccess, tracker: _Tracker, *, validate: bool) -> list[str]:
-    """Run an experiment with Chaos Toolkit, and return a message for each failure, with secrets hidden."""
+def _execute(document: Document, cluster: ClusterAccess, tracker: _Tracker, *, validate: bool) -> list[Failure]:
+    """Run an experiment with Chaos Toolkit, and return its failures, with secrets hidden."""
+    from chaoslib.exceptions import InvalidActivity, InvalidExperiment
     from chaoslib.experiment import ensure_experiment_is_valid, run_experiment
 
     logging.getLogger("chaostoolkit").setLevel(logging.CRITICAL + 1)  # its messages are also in its journal
@@ -232,26 +246,45 @@ def _execute(document: Document, cluster: ClusterAccess, tracker: _Tracker, *, v
             journal = run_experiment(
                 experiment, settings=settings, strategy=hypothesis_strategy(document), event_handlers=[tracker]
             )
+        except (InvalidExperiment, InvalidActivity) as error:  # the message is Chaos Toolkit's own
+            return [tracker.redacted(Failure(f"Chaos Toolkit ended with {type(error).__name__}: {error}"))]
         except (Exception, SystemExit) as error:  # of the user's code, so it is no defect in Evenkeel
-            return [tracker.redacted(f"Chaos Toolkit ended with {type(error).__name__}: {error}")]
+            return [tracker.redacted(Failure(f"Chaos Toolkit ended with {free_text.kind_of(error)}", str(error)))]
     return [tracker.redacted(failure) for failure in _failures(journal)]
 
 
-def _failures(journal: Document) -> Iterator[str]:
-    """Yield a message for each failed activity and violated hypothesis in a journal, and for an abnormal end."""
+def _failures(journal: Document) -> Iterator[Failure]:
+    """Yield each failed activity and violated hypothesis in a journal, and an abnormal end."""
     yield from _failed_activities([*journal["run"], *journal["rollbacks"]])
     for when, states in journal["steady_states"].items():
         evaluations = states if when == "during" else [states]
         deviated = [state for state in evaluations if state and not state["steady_state_met"]]
         if deviated:
             probe = deviated[0]["probes"][-1]["activity"]["name"]
-            yield f"its steady-state hypothesis does not hold {when} the method: {probe} is not within its tolerance"
+            yield Failure(
+                f"its steady-state hypothesis does not hold {when} the method: {probe} is not within its tolerance"
+            )
     if journal["status"] != "completed":
-        yield f"it ended as {journal['status']}"
+        yield Failure(f"it ended as {journal['status']}")
 
 
-def _failed_activities(runs: Sequence[Document]) -> list[str]:
-    return [f"{run['activity']['name']}: {failure}" for run in runs if (failure := _failure(run))]
+def _failed_activities(runs: Sequence[Document]) -> list[Failure]:
+    return [
+        Failure(f"{run['activity']['name']}: {failure}", _exception(run)[1])
+        for run in runs
+        if (failure := _failure(run))
+    ]
+
+
+def _exception(run: Document) -> tuple[str, str]:
+    """Return the type and the message of an activity's exception. Both are empty if it has none.
+
+    Chaos Toolkit records "ActivityFailed: MESSAGE", and begins the message with the type that a Python function raised.
+    """
+    line = str((run.get("exception") or [""])[-1]).strip()
+    wrapped = r"(?:[\w.]+ActivityFailed: )?" if run["activity"]["provider"]["type"] == "python" else ""
+    match = re.fullmatch(rf"{wrapped}(?:[\w.<>]+\.)?(\w+)(?:: (.*))?", line, re.DOTALL)
+    return (match[1], match[2] or "") if match else ("", line)
 
 
 def _failure(run: Document) -> str:
@@ -261,7 +294,7 @@ def _failure(run: Document) -> str:
     is a failure, unless the activity's tolerance lists it.
     """
     if run.get("status") != "succeeded":
-        return str((run.get("exception") or ["it did not finish"])[-1]).strip()
+        return _exception(run)[0] or "it did not finish"
     kind = run["activity"]["provider"]["type"]
     if kind == "python":
         return ""
@@ -303,7 +336,7 @@ def _list_pods_with_volumes() -> None:
     CoreV1Api.list_pod_for_all_namespaces = list_pods
 
 
-def _run_experiment(job: ToolkitJob, document: Document, parent: Connection) -> list[str]:
+def _run_experiment(job: ToolkitJob, document: Document, parent: Connection) -> list[Failure]:
     """Run the whole experiment, pausing after its method until `parent` says to go on. Return the failures."""
     changes = [activity for activity in activities(document) if not activity.read_only]
     tracker = _ExperimentTracker(job, changes, parent)
@@ -313,7 +346,7 @@ def _run_experiment(job: ToolkitJob, document: Document, parent: Connection) -> 
     return _execute(document, job, tracker, validate=True)
 
 
-def _run_rollbacks(job: ToolkitJob) -> list[str]:
+def _run_rollbacks(job: ToolkitJob) -> list[Failure]:
     """Run only the pending rollbacks of an earlier run, as an experiment without a method. Return the failures."""
     pending = job.pending
     secrets = bounded_yaml.load_file(Path(pending.secrets_file))["secrets"] if pending.secrets_file else {}
@@ -340,6 +373,6 @@ def main(descriptor: int) -> None:
         try:
             failures = _run_rollbacks(job) if job.document is None else _run_experiment(job, job.document, parent)
         except (ClusterError, OSError) as error:
-            failures = [str(error)]
+            failures = [Failure(str(error))]
     parent.send(Report(failures))
     os._exit(0)  # threads of the user's code must not keep it alive

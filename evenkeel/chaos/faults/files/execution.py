@@ -18,7 +18,7 @@ import msgspec
 
 from evenkeel.chaos.faults.files import child
 from evenkeel.chaos.faults.files.activities import Document, dereference
-from evenkeel.chaos.faults.files.child import ABORT, MARKER_VARIABLE, RESUME, Pending, Report, ToolkitJob
+from evenkeel.chaos.faults.files.child import ABORT, MARKER_VARIABLE, RESUME, Failure, Pending, Report, ToolkitJob
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.process import kill_marked, terminate_group
 from evenkeel.chaos.safety.rollback import RollbackError
@@ -62,7 +62,7 @@ class _Child:
             if self._connection.poll():
                 report: Report = self._connection.recv()
                 return report
-        return Report([f"the process of Chaos Toolkit ended early, with exit code {self._process.wait()}"])
+        return Report([Failure(f"the process of Chaos Toolkit ended early, with exit code {self._process.wait()}")])
 
     def close(self) -> Report:
         """Wait for the rollbacks and the end of the process, and return its next report."""
@@ -70,7 +70,7 @@ class _Child:
             self._process.wait(ROLLBACKS_TIMEOUT_S)
             return self.next_report()
         except subprocess.TimeoutExpired:
-            return Report([f"the file's rollbacks did not end within {ROLLBACKS_TIMEOUT_S:.0f} s"])
+            return Report([Failure(f"the file's rollbacks did not end within {ROLLBACKS_TIMEOUT_S:.0f} s")])
         finally:
             if self._process.poll() is None:
                 terminate_group(self._process.pid)
@@ -109,17 +109,17 @@ def start(
     try:
         report = _children[pending_path].next_report(checkpoint)
         if report.ended:
-            raise ClusterError(f"the method of {source.name} was not run to its end: {'; '.join(report.failures)}")
+            raise ClusterError(f"the method of {source.name} was not run to its end: {'; '.join(report.shown())}")
     except BaseException:
         _abort(pending_path)
         raise
-    return report.failures
+    return report.shown()
 
 
 def finish(pending_path: Path, checkpoint: Checkpoint = lambda: None) -> Check:
     """Run the second hypothesis and the rollbacks, and check that the hypothesis held and no activity has failed."""
     _children[pending_path].send(RESUME)
-    failures = _children[pending_path].next_report(checkpoint).failures
+    failures = _children[pending_path].next_report(checkpoint).shown()
     _children.pop(pending_path).close()
     return checked("chaos-toolkit", not failures, "; ".join(failures) or "ended as completed")
 
@@ -133,7 +133,7 @@ def finish_rollbacks(cluster: ClusterAccess, pending_path: Path) -> None:
         pending = msgspec.json.decode(pending_path.read_bytes(), type=Pending)
         report = _Child(ToolkitJob(cluster.kubeconfig, cluster.context, pending, pending_path)).close()
         if pending_path.exists():
-            raise RollbackError("; ".join(report.failures))
+            raise RollbackError("; ".join(report.shown()))
     if not programs_ended:
         raise RollbackError(f"programs of the file still run; end those with {MARKER_VARIABLE}={pending_path}")
 

@@ -20,6 +20,7 @@ from pathlib import Path
 import pytest
 import requests
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError
 from evenkeel.chaos.clients.functions.settling import Settlement, settle
 from evenkeel.chaos.safety.process import Process, await_end
@@ -118,8 +119,9 @@ def test_a_failed_assertion_on_lost_shows_what_the_check_has_raised(chaos: Chaos
 
     with chaos.journey(lambda: check) as journey:
         pass
-    with pytest.raises(AssertionError, match="charged 3 times"):
+    with pytest.raises(AssertionError, match="a check: AssertionError>"):
         assert journey.lost == 0
+    assert "charged 3 times" in Path(free_text.location()).expanduser().read_text()
 
 
 @pytest.mark.parametrize(("value", "reason"), [(None, "no call has returned a check"), (refused, "ConnectionError")])
@@ -235,6 +237,7 @@ def test_a_journey_that_cannot_be_loaded_is_explained(reference: str, message: s
     Path("bad").mkdir()
     Path("bad/conftest.py").write_text("{}['URL']")
     Path("bad/test_a.py").write_text("def test_a(): ...")
+    free_text.choose(True, disposable=False)
     with pytest.raises(JourneyError, match=message):
         Journey(reference).start()
 
@@ -244,8 +247,8 @@ def test_a_test_is_repeated_with_the_same_fixtures_whatever_the_options_of_its_p
     with started(BUY, timeout_s=1) as journey:
         child = Process.from_pid(int(Path("set-up").read_text()))
         for code, error in [
-            ("raise KeyError(1)", "KeyError: 1"),
-            ("pytest.skip('unreachable')", "Skipped: unreachable"),
+            ("raise KeyError(1)", "KeyError"),
+            ("pytest.skip('unreachable')", "Skipped"),
             ("time.sleep(600)", "no response within 1 s"),
             ("", ""),
         ]:
@@ -260,7 +263,7 @@ def test_an_async_test_is_awaited_each_time() -> None:
     Path("pytest.ini").write_text("[pytest]\naddopts = -p pytest_asyncio.plugin")
     with started("test_shop.py::test_async") as journey:
         step("raise KeyError(1)")
-        await_error(journey, "KeyError: 1")
+        await_error(journey, "KeyError")
 
 
 def test_the_death_of_pytest_is_a_problem() -> None:
