@@ -25,8 +25,7 @@ from evenkeel.chaos.clients.functions.caller import name_of
 from evenkeel.chaos.clients.functions.read_back import ReadBack
 from evenkeel.chaos.clients.functions.schedule import Schedule
 from evenkeel.chaos.clients.traffic import locustfile as locustfiles
-from evenkeel.chaos.context.application import resolve
-from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.application import pods_of, workloads_of
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
@@ -518,8 +517,8 @@ class Chaos:
         """
         cluster = self._settings.open_cluster()
         rest = Rest.for_cluster(cluster)
-        application = resolve(rest, replace(self._settings, app=app).applications[0])
-        return sum(pod.restarts for pod in ExperimentContext(cluster, rest, [application]).app_pods())
+        workloads = workloads_of(rest, replace(self._settings, app=app).applications[0])
+        return sum(pod.restarts for workload in workloads for pod in pods_of(rest, workload))
 
     def query(self, promql: str) -> list[InstantSample]:
         """Evaluate a PromQL expression now, and return its series, each with `labels` and a `value`.
@@ -737,5 +736,5 @@ def _same_application(run: Settings, test: Settings) -> bool:
     if len(named) == 1:
         return True
     rest = Rest.for_cluster(run.open_cluster())
-    first, second = (resolve(rest, app) for app in named)
-    return str(first) == str(second) and not (first.service and second.service)
+    first, second = (workloads_of(rest, app) for app in named)
+    return list(map(str, first)) == list(map(str, second)) and not (first[0].service and second[0].service)

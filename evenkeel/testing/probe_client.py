@@ -16,7 +16,7 @@ from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.clients.probes.service_requests import HANG_S, WARM_UP_S, Sender, until_timeout
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.clients.traffic import outages
-from evenkeel.chaos.context.application import SERVICE, Application, resolve
+from evenkeel.chaos.context.application import SERVICE, Application, pods_of, workloads_of
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.steps import preparation
@@ -72,12 +72,13 @@ class ProbeClient(Client):
         cluster, profile = self._settings.open_cluster(), self._settings.load_profile()
         rest = Rest.for_cluster(cluster)
         namespace, _, name = self._service.partition("/")
-        context = ExperimentContext(cluster, rest, [resolve(rest, Application(SERVICE, namespace, name))])
+        workloads = workloads_of(rest, Application(SERVICE, namespace, name))
+        context = ExperimentContext(cluster, rest, workloads[:1])  # requests to the Service reach the others too
         if self._request is not None:
             targets = service_requests.named_request(context, profile, self._request, warm_up_s)
         elif not (targets := service_requests.requests_for(context, profile, warm_up_s).targets):
             raise ProbeError(f"{self._service} has no TCP port, or the policy's `inside` leaves out its route")
-        nodes = {pod.spec.node_name for pod in context.app_pods()}
+        nodes = {pod.spec.node_name for workload in workloads for pod in pods_of(rest, workload)}
         avoided = nodes if placements.candidates(context, nodes) else set()
         sending = service_requests.sending(context, service_requests.as_real_clients(targets), avoided)
         return self._stack.enter_context(sending)

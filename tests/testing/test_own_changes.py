@@ -131,18 +131,21 @@ class Shop:
         path = resource_path("pods", self.namespace)
         return [f"{path}/{pod['metadata']['name']}" for pod in self.read(path)["items"]]
 
+    def add_pod(self, name: str, kind: str = "ReplicaSet", owner: str = "web") -> str:
+        reference = {"apiVersion": "apps/v1", "kind": kind, "name": owner, "uid": "1", "controller": True}
+        metadata = {"name": name, "labels": LABELS, "ownerReferences": [reference]}
+        pod = self.create("pods", name, metadata=metadata, spec={**CONTAINERS, "nodeName": "a"})
+        self.rest.merge(f"{pod}/status", {"status": {"phase": "Running", **READY}})
+        return pod
+
     def roll_out(self) -> None:
         """Report the Deployment's generation as seen, and then replace all of its pods."""
         deployment, old = self.read(self.deployment), self.pods()
         count, generation = deployment["spec"]["replicas"], deployment["metadata"]["generation"]
         self.rest.merge(f"{self.deployment}/status", {"status": {"observedGeneration": generation}})
         time.sleep(0.3 if old else 0)
-        owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "uid": "1", "controller": True}
         for _ in range(count):
-            name = f"web-{secrets.token_hex(4)}"
-            metadata = {"name": name, "labels": LABELS, "ownerReferences": [owner]}
-            pod = self.create("pods", name, metadata=metadata, spec={**CONTAINERS, "nodeName": "a"})
-            self.rest.merge(f"{pod}/status", {"status": {"phase": "Running", **READY}})
+            self.add_pod(f"web-{secrets.token_hex(4)}")
         for pod in old:
             self.rest.delete(pod, body={"gracePeriodSeconds": 0})
         counts = dict.fromkeys(("replicas", "readyReplicas", "availableReplicas", "updatedReplicas"), count)
@@ -420,7 +423,7 @@ def test_a_block_waits_for_the_pods_that_shut_down_because_of_it(
     shop: Shop, chaos: Chaos, result: Callable[[], Any], monkeypatch: pytest.MonkeyPatch, deleted: str, verdict: str
 ) -> None:
     monkeypatch.setattr(Patch, "timing", Timing(settle_s=0, healthy_within_s=30 if deleted == "and gone" else 1))
-    old = shop.create("pods", "old", metadata={"name": "old", "labels": LABELS}, spec={**CONTAINERS, "nodeName": "a"})
+    old = shop.add_pod("old")
     if deleted == "before":
         shop.rest.delete(old)
     with suppress(Failed), chaos.patched(f"deploy/{shop.app}", {"metadata": {"labels": {"a": "b"}}}):
@@ -597,11 +600,13 @@ def test_no_consent_permits_a_patch_that_deletes_volumes(
 ) -> None:
     spec = {
         "replicas": 2,
-        "selector": {"matchLabels": LABELS},  # the Deployment's pods stand in for its own
+        "selector": {"matchLabels": LABELS},
         "template": {"metadata": {"labels": LABELS}, "spec": CONTAINERS},
         "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"},
     }
     path = shop.create("apps/v1/statefulsets", "db", spec=spec)
+    for name in ("db-0", "db-1"):
+        shop.add_pod(name, "StatefulSet", "db")
     chaos = Chaos(replace(cluster, accept_outage=True), request)
     with (
         pytest.raises(Failed, match="whenScaled"),

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
+from functools import cache, partial
+from http import HTTPStatus
 
 import msgspec
 from msgspec.structs import replace
@@ -31,6 +33,8 @@ CONTROLLER_REVISION_KINDS = (STATEFUL_SET, DAEMON_SET)
 TEMPLATE_KINDS = (*ROLLOUT_KINDS, *CONTROLLER_REVISION_KINDS)
 """The kinds of workloads that replace their pods when `spec.template` changes."""
 _JOB = "Job.batch"
+_REPLICA_SET = "ReplicaSet.apps"
+_MAX_NAME_LENGTH = 253
 
 Workload = Deployment | StatefulSet | DaemonSet
 _WORKLOADS: dict[str, type[Workload]] = {DEPLOYMENT: Deployment, STATEFUL_SET: StatefulSet, DAEMON_SET: DaemonSet}
@@ -68,10 +72,6 @@ class Application(msgspec.Struct, frozen=True):
         This is the case for a pod without a controller, and for a controller of a kind that Evenkeel does not know.
         """
         return self.kind not in _KINDS.values()
-
-    def includes(self, pod: Pod) -> bool:
-        """Return whether a pod that the workload's selector matches belongs to the application."""
-        return not self.is_known_by_pods or _controller(pod) == (self.kind, self.name)
 
     @property
     def permissions(self) -> tuple[Permission, ...]:
@@ -174,19 +174,71 @@ def workload(rest: Rest, app: Application) -> Workload:
     return replace(equivalent, metadata=resource.metadata)
 
 
+def owns(rest: Rest, app: Application, selector: LabelSelector | None = None) -> Callable[[Pod], bool]:
+    """Return the test of whether `app` owns a pod. Labels don't tell, because the pods of a Job may have the same.
+
+    A Deployment may have adopted a ReplicaSet that is not named after it. The test finds that out for the pods that
+    match the Deployment's `selector`, and can then raise `RestError`.
+    """
+    adopter = cache(partial(_adopter, rest, app.namespace))
+
+    def is_owned(pod: Pod) -> bool:
+        if pod.namespace != app.namespace:
+            return False
+        kind, name = _controller(pod)
+        if app.is_known_by_pods:
+            return (kind, name) == (app.kind, app.name)
+        if app.is_custom:
+            return _custom_owner(pod) == (app.kind, app.name)
+        if app.kind != DEPLOYMENT:
+            return (kind, name) == (f"{app.kind}.apps", app.name)
+        if kind != _REPLICA_SET:
+            return False
+        suffix = f"-{pod.labels[REVISION_LABEL]}" if REVISION_LABEL in pod.labels else ""
+        is_named_after_it = name == app.name[: _MAX_NAME_LENGTH - len(suffix)] + suffix
+        return is_named_after_it or (matches(selector, pod.labels) and adopter(name) == app.name)
+
+    return is_owned
+
+
+def pods_of(rest: Rest, app: Application, selector: LabelSelector | None = None) -> list[Pod]:
+    """Return the unfinished pods that `app` owns. Its `selector` saves a request. Raises `RestError`."""
+    is_owned = owns(rest, app, selector or workload(rest, app).spec.selector)
+    return [pod for pod in rest.items(resource_path("pods", app.namespace), Pod) if not pod.finished and is_owned(pod)]
+
+
+def _adopter(rest: Rest, namespace: str, replica_set: str) -> str:
+    """Return the name of the Deployment that controls a ReplicaSet; empty if none does, or that may not be read."""
+    try:
+        owner = rest.get(resource_path("apps/v1/replicasets", namespace, replica_set), Object).controller
+    except RestError as error:
+        if error.status not in (HTTPStatus.FORBIDDEN, HTTPStatus.NOT_FOUND):
+            raise
+        return ""
+    return owner.name if owner is not None and owner.kind == DEPLOYMENT else ""
+
+
+def _custom_owner(pod: Pod) -> tuple[str, str] | None:
+    """Return the kind and the name of the custom resource that controls `pod`, itself or through a ReplicaSet."""
+    controller = pod.controller.kind if pod.controller else ""
+    owners = ((kind, custom.owner_name(pod)) for kind, custom in CUSTOM_WORKLOADS.items())
+    return next(((kind, name) for kind, name in owners if name and controller in (kind, "ReplicaSet")), None)
+
+
 def owner_of(rest: Rest, pod: Pod) -> Application:
     """Return the workload that owns `pod`, or the pod itself if it has no controller. Raises `RestError`."""
-    for kind, custom in CUSTOM_WORKLOADS.items():
-        if name := custom.owner_name(pod):
-            return Application(kind, pod.namespace, name)
+    if custom := _custom_owner(pod):
+        return Application(custom[0], pod.namespace, custom[1])
     kind, name = _controller(pod)
     if kind in (f"{STATEFUL_SET}.apps", f"{DAEMON_SET}.apps"):
         return Application(kind.removesuffix(".apps"), pod.namespace, name)
-    if kind == "ReplicaSet.apps":
+    if kind == _REPLICA_SET:
         app = Application(DEPLOYMENT, pod.namespace, name.removesuffix(f"-{pod.labels.get(REVISION_LABEL)}"))
         deployment = rest.find(api_path(app), Deployment)
         if deployment is not None and matches(deployment.spec.selector, pod.labels):
             return app
+        if adopter := _adopter(rest, pod.namespace, name):
+            return replace(app, name=adopter)
     app = Application(kind, pod.namespace, name)
     # Any other controller is assumed to want as many pods as it has now. That does not apply to a Job, whose pods may
     # finish, or to a pod without a controller, which nothing replaces.
@@ -201,19 +253,18 @@ def _controller(pod: Pod) -> tuple[str, str]:
     owner = pod.controller
     if owner is None:
         return POD, pod.name
-    return f"{owner.kind}.{owner.api_version.partition('/')[0]}", owner.name
+    return f"{owner.kind}.{owner.api_version.partition('/')[0] or 'apps'}", owner.name
 
 
 def _running_pods(rest: Rest, app: Application) -> list[Pod]:
     pods = rest.items(resource_path("pods", app.namespace), Pod)
-    return [pod for pod in pods if app.includes(pod) and not pod.finished and not pod.metadata.deletion_timestamp]
+    return [pod for pod in filter(owns(rest, app), pods) if not pod.finished and not pod.metadata.deletion_timestamp]
 
 
 def _equivalent_of_pods(rest: Rest, app: Application) -> StatefulSet:
     """Return a synthetic StatefulSet that stands for an application that is known only through its pods.
 
-    Its selector matches every pod, because an operator may change any label. Callers narrow the pods down with
-    `Application.includes`.
+    Its selector matches every pod, because an operator may change any label. `owns` narrows them down.
     """
     pods = _running_pods(rest, app)
     template = PodTemplate(metadata=pods[0].metadata, spec=pods[0].spec) if pods else PodTemplate()
@@ -264,8 +315,27 @@ def resolve(rest: Rest, app: Application) -> Application:
         RestError: A request failed.
         ClusterError: The Service does not select exactly one workload.
     """
+    first, *others = selected = workloads_of(rest, app)
+    if not others:
+        return first
+    raise ClusterError(
+        f"{app} selects {', '.join(map(str, selected))}, and a fault hits one workload: as --app, or as app= in a "
+        f"test, name {' or '.join(workload.argument for workload in selected)}; "
+        f"`evenkeel prove {app.namespace}/{app.name}` tests each in turn"
+    )
+
+
+def workloads_of(rest: Rest, app: Application) -> list[Application]:
+    """Return the workloads behind `app` if it is a Service, and otherwise `app` itself.
+
+    Workloads that are scaled to zero count only if there is no other.
+
+    Raises:
+        RestError: A request failed.
+        ClusterError: The Service selects no workload.
+    """
     if app.kind != SERVICE:
-        return app
+        return [app]
     service = rest.get(api_path(app), Service)
     workloads: list[Deployment | StatefulSet] = [
         *rest.items(resource_path("apps/v1/deployments", app.namespace), Deployment)
@@ -276,17 +346,21 @@ def resolve(rest: Rest, app: Application) -> Application:
         for candidate in workloads
         if matches_map(service.spec.selector, candidate.spec.template.metadata.labels or {})
     ]
+    running = [candidate for candidate in matching if candidate.spec.replicas != 0]
     selected = [
-        Application(type(candidate).__name__, app.namespace, candidate.name, app.name) for candidate in matching
+        Application(type(candidate).__name__, app.namespace, candidate.name, app.name)
+        for candidate in running or matching
     ]
     # If no built-in workload matches, or only ones that are scaled to zero, a custom resource may run the pods. An Argo
     # Rollout, for example, can take its template from a Deployment without replicas.
-    if all(candidate.spec.replicas == 0 for candidate in matching):
+    if not running:
         selected = _custom_workloads(rest, app, service) or selected
-    if len(selected) == 1:
-        return selected[0]
-    names = ", ".join(map(str, selected)) or f"no workload ({', '.join(FAULT_KINDS)})"
-    raise ClusterError(f"{app} selects {names}, but a fault needs exactly one workload: name one with --app")
+    if not selected:
+        raise ClusterError(
+            f"{app} selects no workload ({', '.join(FAULT_KINDS)}), but a fault needs exactly one workload: "
+            "name one with --app"
+        )
+    return selected
 
 
 def _custom_workloads(rest: Rest, app: Application, service: Service) -> list[Application]:
@@ -296,5 +370,5 @@ def _custom_workloads(rest: Rest, app: Application, service: Service) -> list[Ap
     """
     pods = rest.items(resource_path("pods", app.namespace), Pod)
     selected = [pod for pod in pods if matches_map(fixed_selector(service), pod.labels)]
-    owners = {(kind, custom.owner_name(pod)) for kind, custom in CUSTOM_WORKLOADS.items() for pod in selected}
-    return [Application(kind, app.namespace, name, app.name) for kind, name in sorted(owners) if name]
+    owners = set(filter(None, map(_custom_owner, selected)))
+    return [Application(kind, app.namespace, name, app.name) for kind, name in sorted(owners)]

@@ -19,7 +19,6 @@ from evenkeel.kube.objects.cluster import Lease, Node
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.objects.workload import DaemonSet, Deployment
 from evenkeel.kube.rest import Rest, RestError, resource_path
-from evenkeel.kube.selectors import matches
 
 
 class OtherFaults(msgspec.Struct, frozen=True, kw_only=True):
@@ -119,16 +118,8 @@ class ExperimentContext(msgspec.Struct):
         return application.workload(self.rest, self.applications[0])
 
     def app_pods(self, selector: LabelSelector | None = None) -> list[Pod]:
-        """Return the application's pods that have not finished. Raises `RestError` if they can't be listed."""
-        if not self.applications:
-            return []
-        pods = self.pods(self.app_namespace, selector or self.workload().spec.selector)
-        return list(filter(self.applications[0].includes, pods))
-
-    def pods(self, namespace: str, selector: LabelSelector | None) -> list[Pod]:
-        """Return the selected pods that have not finished. Raises `RestError` if they can't be listed."""
-        pods = self.rest.items(resource_path("pods", namespace), Pod)
-        return [pod for pod in pods if matches(selector, pod.labels) and not pod.finished]
+        """Return the unfinished pods that the application owns. Raises `RestError` if they can't be listed."""
+        return application.pods_of(self.rest, self.applications[0], selector) if self.applications else []
 
     def nodes(self) -> list[Node]:
         """Return the cluster's nodes. Raises `RestError` if they can't be listed."""
@@ -206,7 +197,7 @@ class ExperimentContext(msgspec.Struct):
         return self._ready_count(app, application.workload(self.rest, app))
 
     def _ready_count(self, app: Application, workload: Workload) -> int:
-        pods = filter(app.includes, self.pods(app.namespace, workload.spec.selector))
+        pods = application.pods_of(self.rest, app, workload.spec.selector)
         return sum(pod.ready and not self.is_lost_to_others(pod) for pod in pods)
 
     def _application_problems(self, app: Application) -> list[str]:

@@ -9,6 +9,8 @@ from collections.abc import Mapping
 
 import msgspec
 
+from evenkeel.chaos.context.application import STATEFUL_SET, Application, owns
+from evenkeel.chaos.safety.blast_radius import belongs_to_job
 from evenkeel.kube.access import ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import StatefulSet
@@ -41,10 +43,15 @@ class LabelledSystem(msgspec.Struct, frozen=True, kw_only=True):
     leader_selector: str
     first_leader: str
     size: int
+    owner: Application | None = None  # the StatefulSet of its members, unless an operator's label marks them
+
+    def members(self, rest: Rest) -> list[Pod]:
+        """Return the members, sorted by name. Raises `RestError`."""
+        return _members(rest, self.namespace, self.member_selector, self.owner)
 
     def labelled_pods(self, rest: Rest) -> list[Pod]:
         """Return the members that have the leader's label, whether or not they are Ready. Raises `RestError`."""
-        return list_pods(rest, self.namespace, f"{self.member_selector},{self.leader_selector}")
+        return _members(rest, self.namespace, f"{self.member_selector},{self.leader_selector}", self.owner)
 
     def leader(self, rest: Rest) -> str:
         """Return the name of the Ready member with the leader's label, or an empty string if that is none or unclear.
@@ -57,10 +64,11 @@ class LabelledSystem(msgspec.Struct, frozen=True, kw_only=True):
         return candidates[0] if len(candidates) == 1 else ""
 
 
-def list_pods(rest: Rest, namespace: str, selector: str) -> list[Pod]:
-    """Return the unfinished pods that match a label selector, sorted by name. Raises `RestError`."""
+def _members(rest: Rest, namespace: str, selector: str, owner: Application | None = None) -> list[Pod]:
+    """Return the unfinished pods of `owner`, or else of anything but a Job, that match a label selector, by name."""
     pods = rest.items(resource_path("pods", namespace), Pod, {"labelSelector": selector})
-    return sorted((pod for pod in pods if not pod.finished), key=lambda pod: pod.name)
+    own = filter(owns(rest, owner), pods) if owner else (pod for pod in pods if not belongs_to_job(pod))
+    return sorted((pod for pod in own if not pod.finished), key=lambda pod: pod.name)
 
 
 def find(rest: Rest, namespace: str, selector: str = "") -> LabelledSystem:
@@ -73,16 +81,17 @@ def find(rest: Rest, namespace: str, selector: str = "") -> LabelledSystem:
         NoLeaderError: There is no leader or there are several, or the other members can't be determined.
         RestError: A request failed, or the API server rejected the selector.
     """
-    leaders = [pod for pod in list_pods(rest, namespace, selector) if selector or _convention(pod)]
+    leaders = [pod for pod in _members(rest, namespace, selector) if selector or _convention(pod)]
     if len(leaders) != 1:
         raise NoLeaderError(_describe_mismatch(namespace, selector, leaders))
     [leader] = leaders
-    convention = _convention(leader)
+    convention, owner = _convention(leader), None
     if convention is not None and convention.cluster_key:
         name = leader.labels[convention.cluster_key]
         members = _selector({convention.cluster_key: name, **convention.member_labels})
     else:
         name, members = _stateful_set(rest, leader)
+        owner = Application(STATEFUL_SET, namespace, name)
     return LabelledSystem(
         title=f"{namespace}/{name}",
         namespace=namespace,
@@ -90,7 +99,8 @@ def find(rest: Rest, namespace: str, selector: str = "") -> LabelledSystem:
         # With a known operator, `selector` may name the pod in any way, and need not match its successor.
         leader_selector=convention.selector if convention is not None else selector,
         first_leader=leader.name,
-        size=len(list_pods(rest, namespace, members)),
+        size=len(_members(rest, namespace, members, owner)),
+        owner=owner,
     )
 
 

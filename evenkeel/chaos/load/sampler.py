@@ -11,6 +11,7 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.chaos.context.application import DEPLOYMENT, Application, owns
 from evenkeel.chaos.context.experiment_context import is_rolling_out
 from evenkeel.chaos.faults.pods.revisions import replicas_by_revision
 from evenkeel.kube.objects.networking import EndpointSlice
@@ -19,7 +20,6 @@ from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.rest import Rest, resource_path
-from evenkeel.kube.selectors import matches
 from evenkeel.kube.snapshot.views.indexes import SERVICE_NAME_LABEL
 from evenkeel.kube.snapshot.views.rollout import REVISION_LABEL, pods_counted_for_surge
 
@@ -108,6 +108,7 @@ def sample_workload(
     namespace = workload.namespace
     deployment = rest.get(workload.deployment_path, Deployment, timeout_s=REQUEST_TIMEOUT_S)
     pods = rest.items(resource_path("pods", namespace), Pod, timeout_s=REQUEST_TIMEOUT_S)
+    is_owned = owns(rest, Application(DEPLOYMENT, namespace, workload.deployment), deployment.spec.selector)
     hpa_replicas = replica_set_sizes = serving = None
     if workload.scaler:
         scaler = rest.get(workload.scaler_path, HorizontalPodAutoscaler, timeout_s=REQUEST_TIMEOUT_S)
@@ -136,7 +137,7 @@ def sample_workload(
                 cpu=(cores or {}).get(pod.name),
             )
             for pod in pods
-            if matches(deployment.spec.selector, pod.labels) and not pod.finished
+            if is_owned(pod) and not pod.finished
         ),
     )
 

@@ -201,7 +201,18 @@ def _pods_by_service_port(ready: Sequence[Pod], slices: Iterable[EndpointSlice])
                 for port in ports:
                     # A dual-stack pod is in two slices.
                     groups[(endpoint_slice.namespace, service, "Service"), port][pod.metadata.uid] = pod
-    return [(key, list(members.values())) for (key, _), members in groups.items()]
+    # A Job's pod that a Service happens to select is no replica. It counts only for a Service that has no other pods.
+    replicas = {group: [pod for pod in pods.values() if not belongs_to_job(pod)] for group, pods in groups.items()}
+    replicated = {key for (key, _), pods in replicas.items() if pods}
+    counted = (
+        (key, replicas[key, port] if key in replicated else [*pods.values()]) for (key, port), pods in groups.items()
+    )
+    return [(key, pods) for key, pods in counted if pods]
+
+
+def belongs_to_job(pod: Pod) -> bool:
+    """Return whether a Job controls `pod`, which then only runs until its work is done."""
+    return pod.controller is not None and pod.controller.kind == "Job"
 
 
 def _pods_by_workload(ready: Sequence[Pod], under_test: Collection[str]) -> _Groups:

@@ -12,7 +12,6 @@ from evenkeel.chaos.context.application import Application, parse, resolve
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.safety.preflight import Permission
-from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import PODS, FakeApi
@@ -61,15 +60,6 @@ def test_service_resolves_to_the_workload_whose_pods_it_selects(api: FakeApi, re
     api.objects[SERVICE] = {"metadata": {"name": "all"}, "spec": {"selector": {"app": "web"}}}
     resolved = resolve(rest, *parse("service/reference/all"))
     assert (str(resolved), resolved.service) == (str(WEB), "all")
-
-
-def test_service_that_selects_several_workloads_is_rejected_with_their_names(api: FakeApi, rest: Rest) -> None:
-    api.objects[DB] = stateful_set(app="web")
-    api.objects[SERVICE] = {"metadata": {"name": "all"}, "spec": {"selector": {"app": "web"}}}
-    with pytest.raises(
-        ClusterError, match=r"Deployment reference/web, StatefulSet reference/db, but .*: name one with --app"
-    ):
-        resolve(rest, *parse("service/reference/all"))
 
 
 def test_application_needs_read_permissions_only_for_its_kind() -> None:

@@ -21,7 +21,8 @@ def _half_ready(api: FakeApi) -> None:
     spec = {"replicas": 2, "selector": {"matchLabels": {"app": "half"}}, "template": TEMPLATE}
     api.objects[WEB.replace("web", "half")] = {"metadata": {"name": "half"}, "spec": spec}
     api.objects[f"{PODS}/half-0"] = pod("reference", "half-0", "worker-1")
-    api.objects[f"{PODS}/half-0"]["metadata"]["labels"] = {"app": "half"}
+    owner = {"kind": "ReplicaSet", "name": "half", "controller": True}
+    api.objects[f"{PODS}/half-0"]["metadata"] |= {"labels": {"app": "half"}, "ownerReferences": [owner]}
 
 
 def test_a_pod_fault_passes_whatever_happens_to_unrelated_nodes(

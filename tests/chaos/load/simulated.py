@@ -54,6 +54,8 @@ class SimulatedCluster(FakeApi):
         for number in range(spec["replicas"]):
             new_pod = pod(namespace, f"{metadata['name']}-{version}-{number}", "worker-1")
             new_pod["metadata"]["labels"] = {**spec["selector"]["matchLabels"], "pod-template-hash": version}
+            replica_set = f"{metadata['name']}-{version}"
+            new_pod["metadata"]["ownerReferences"] = [{"kind": "ReplicaSet", "name": replica_set, "controller": True}]
             self.objects[f"{pods}{version}-{number}"] = new_pod
         metadata["generation"] = metadata.get("generation", 0) + 1
         deployment["status"] = {

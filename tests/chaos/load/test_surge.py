@@ -75,6 +75,7 @@ class Autoscaler:
         pods = [pod("reference", f"web-{number}", "worker-1") for number in range(self.replicas)]
         for item in pods:
             item["metadata"]["labels"] = deployment["spec"]["selector"]["matchLabels"]
+            item["metadata"]["ownerReferences"] = [{"kind": "ReplicaSet", "name": "web", "controller": True}]
             item |= {"timestamp": datetime.now(UTC).isoformat(), "window": "2s"}
             item["containers"] = [{"usage": {"cpu": f"{rate}m"}}]
         if pods and (path == PODS or "metrics.k8s.io/v1beta1/namespaces" in path):

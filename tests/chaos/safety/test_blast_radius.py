@@ -148,3 +148,14 @@ def test_a_pod_that_a_scale_down_has_removed_counts_once(left: str, max_pods: in
     scale_down = Footprint(uids=["db-1-a", "db-1-b", "db-1-c"], max_pods=max_pods, scaled_down_by=1)
     pods = [pod(f"db-1-{node}", node) for node in left]
     assert bool(affected([NODE_A], pods, [service("db", *pods)], [scale_down])) == is_affected
+
+
+def test_a_pod_of_a_job_does_not_keep_a_service_up() -> None:
+    pods = [pod("db-1-x", "a"), pod("backup-1-y", "b", owner="Job")]
+    assert affected_names(pods, service("db", *pods)) == ["Service db"]
+
+
+def test_a_pod_of_a_job_counts_only_for_a_service_without_other_pods() -> None:
+    server, job = pod("db-1-x", "b"), pod("backup-1-y", "a", owner="Job")
+    with_port = msgspec.structs.replace(service("db", server), ports=[EndpointPort(name="sql")])
+    assert affected_names([server, job], with_port, service("db", job), service("driver", job)) == ["Service driver"]

@@ -16,7 +16,8 @@ STATEFUL_SET = "/apis/apps/v1/namespaces/reference/statefulsets/web"
 
 
 def run_revision(api: FakeApi, revision: str) -> None:
-    api.objects[STATEFUL_SET] = {"spec": {"updateStrategy": {"type": "OnDelete"}}, "status": {"updateRevision": "new"}}
+    spec = {"replicas": 4, "updateStrategy": {"type": "OnDelete"}, "template": api.template}
+    api.objects[STATEFUL_SET] = {"spec": spec, "status": {"updateRevision": "new"}}
     for pod in api.list_objects(PODS):
         pod["metadata"]["ownerReferences"][0]["kind"] = "StatefulSet"
         pod["metadata"]["labels"]["controller-revision-hash"] = revision
@@ -33,10 +34,11 @@ def test_a_pod_that_on_delete_holds_back_is_not_replaced_despite_consent(
         fault = str(tmp_path / fault)
         Path(fault).write_text(json.dumps({"title": "own", "description": "own", "method": method}))
     run_revision(api, revision)
-    assert bool(runner.plan(fault, replace(settings, accept_outage=True)).refusals) == is_refused
+    settings = replace(settings, app="statefulset/reference/web", accept_outage=True)
+    assert bool(runner.plan(fault, settings).refusals) == is_refused
 
 
 def test_no_consent_lets_a_pod_be_replaced_whose_statefulset_is_unreadable(api: FakeApi, settings: Settings) -> None:
     run_revision(api, "new")
     api.unreadable.add(STATEFUL_SET)
-    assert runner.plan("pod-kill", replace(settings, accept_outage=True)).refusals
+    assert runner.plan("pod-kill", replace(settings, app="statefulset/reference/web", accept_outage=True)).refusals

@@ -23,7 +23,7 @@ from evenkeel.chaos.clients.probes import placements, startup
 from evenkeel.chaos.clients.probes.client import PROGRAM, Client
 from evenkeel.chaos.clients.probes.pod_manifest import CONTAINER
 from evenkeel.chaos.clients.probes.probe_pods import ProbePods
-from evenkeel.chaos.context.application import SERVICE, Application, resolve
+from evenkeel.chaos.context.application import SERVICE, Application, workloads_of
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.safety import safety_session
@@ -193,7 +193,7 @@ def _nearby_application(rest: Rest, reference: str) -> list[Application]:
     others = (service.name for service in rest.items(resource_path("services", namespace), Service))
     for service in (name, *others):
         with suppress(ClusterError):
-            return [resolve(rest, Application(SERVICE, namespace, service))]
+            return workloads_of(rest, Application(SERVICE, namespace, service))[:1]
     return []
 
 

@@ -39,7 +39,7 @@ def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
         if isinstance(edge.dependency, ServiceName):
             called = application.Application(application.SERVICE, edge.dependency.namespace, edge.dependency.name)
             with suppress(ClusterError):  # it may have no workload, or be in a namespace that the user can't read
-                apps.append(application.resolve(run.context.rest, called))
+                apps += application.workloads_of(run.context.rest, called)
     paths = [application.api_path(app) for app in apps if not app.is_known_by_pods]
     config_maps: list[str] = []
     for app in apps:

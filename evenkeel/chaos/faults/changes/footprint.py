@@ -13,12 +13,12 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from evenkeel.chaos.context.application import Workload
+from evenkeel.chaos.context.application import Application, Workload, pods_of
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.faults.changes.edit import Edit, Manifest, fields
 from evenkeel.chaos.faults.disruption import rollout_effect
 from evenkeel.chaos.faults.pods.revisions import rollout_bounds
-from evenkeel.chaos.safety.blast_radius import LIST_TIMEOUT_S, Effect, Footprint
+from evenkeel.chaos.safety.blast_radius import LIST_TIMEOUT_S, Effect, Footprint, belongs_to_job
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.merging import value_at
 from evenkeel.kube.node_matching import matches_node_affinity, toleration_matches
@@ -58,7 +58,8 @@ def _of_pods(pods: Iterable[Pod], namespace: str = "", max_pods: float = math.in
 
 def _of_workload(context: ExperimentContext, old: Workload, new: Workload, changed: set[str]) -> Footprint:
     """Return the workload's pods, with the number that scaling or a rollout can take out of service at once."""
-    pods = [pod for pod in context.pods(old.namespace, old.spec.selector) if not pod.metadata.deletion_timestamp]
+    own = pods_of(context.rest, Application(type(old).__name__, old.namespace, old.name), old.spec.selector)
+    pods = [pod for pod in own if not pod.metadata.deletion_timestamp]
     if "spec.template" in changed and _leaves_a_service(context, old.namespace, old.spec.template, new.spec.template):
         return _of_pods(pods, old.namespace)
     still_serving = min(desired_replicas(old), desired_replicas(new))
@@ -112,8 +113,8 @@ def _of_service(context: ExperimentContext, old: Service, new: Service, changed:
     if not (old.spec.selector and new.spec.selector):
         raise ClusterError("can't tell which endpoints a Service has without a selector")
     pods = [pod for pod in context.rest.items(resource_path("pods", old.namespace), Pod) if pod.ready]
-    # A pod that another fault has hit may still look Ready, but can't take over a port.
-    serving = [pod for pod in pods if not context.is_lost_to_others(pod)]
+    # A pod of a Job, or one that another fault has hit, may look Ready, but can't take over a port.
+    serving = [pod for pod in pods if not (belongs_to_job(pod) or context.is_lost_to_others(pod))]
     ports_still_served = {port for pod in serving for port in _served_ports(new, pod.labels, pod.spec)}
     unselected = (pod for pod in pods if _served_ports(old, pod.labels, pod.spec) - ports_still_served)
     return msgspec.structs.replace(_of_pods(unselected, old.namespace), effect=Effect.NONE)

@@ -334,7 +334,7 @@ class Patch(Fault):
         if not has_seen:
             return "not seen by its controller"
         workload = application.workload(context.rest, app)
-        left = [] if desired_replicas(workload) else context.pods(app.namespace, workload.spec.selector)
+        left = [] if desired_replicas(workload) else application.pods_of(context.rest, app, workload.spec.selector)
         return f"{len(left)} pod(s) left" if left else ""
 
 

@@ -28,7 +28,6 @@ from evenkeel.chaos.safety.preflight import budget_violations
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, resource_path
-from evenkeel.kube.selectors import matches
 
 Manifest = dict[str, Any]
 
@@ -155,8 +154,7 @@ def _replace_in(
         if not (app.is_known_by_pods or application.exists(rest, app)):
             return ""  # the workload was deleted
         workload = application.workload(rest, app)
-        selected = (pod for pod in read_pods(rest, app.namespace) if matches(workload.spec.selector, pod.labels))
-        pods = [pod for pod in selected if app.includes(pod) and not pod.finished]
+        pods = application.pods_of(rest, app, workload.spec.selector)
         stale = [pod for pod in pods if pod.metadata.uid in uids]
         progress.note(len(stale))
         ready = sum(pod.ready for pod in pods)

@@ -59,7 +59,7 @@ def _await_shutdowns(context: ExperimentContext, caller: application.Application
     """
     selector = application.workload(context.rest, caller).spec.selector
     for attempt in attempts(SHUTDOWN_TIMEOUT_S, POLL_S):
-        if not any(pod.metadata.deletion_timestamp for pod in context.pods(caller.namespace, selector)):
+        if not any(pod.metadata.deletion_timestamp for pod in application.pods_of(context.rest, caller, selector)):
             return
         if attempt == 1:
             progress.report(f"waiting for terminating pods of {caller}, for up to {SHUTDOWN_TIMEOUT_S:.0f} s")
@@ -72,8 +72,7 @@ def caller_pods(context: ExperimentContext, caller: application.Application) -> 
         NoVictimError: There is none, or they use the network of their nodes.
         RestError: A request failed.
     """
-    selector = application.workload(context.rest, caller).spec.selector
-    pods = [pod for pod in context.pods(caller.namespace, selector) if pod.status.pod_ip]
+    pods = [pod for pod in application.pods_of(context.rest, caller) if pod.status.pod_ip]
     if not pods:
         raise NoVictimError(f"{caller} has no running pod; start one, or leave its edges out")
     if any(pod.spec.host_network for pod in pods):

@@ -14,6 +14,7 @@ from urllib.request import urlopen
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients import helper_pods
+from evenkeel.chaos.context.application import DEPLOYMENT, Application, pods_of
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
@@ -31,10 +32,8 @@ from evenkeel.chaos.safety.rollback import Rollback, RollbackError, rollback, ro
 from evenkeel.kube.clusters.cluster import Capability, Cluster
 from evenkeel.kube.metrics_api import METRICS_API_SERVICE, METRICS_API_SERVICE_PATH, metrics_deployment
 from evenkeel.kube.objects.extension import APIService
-from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, resource_path
-from evenkeel.kube.selectors import matches
 
 METRICS_SERVER_TARGET = "metrics-server"
 PROMETHEUS_TARGET = "prometheus"
@@ -207,9 +206,9 @@ def _metrics_deployment(context: ExperimentContext) -> Deployment:
 
 
 def _metrics_pod_uids(context: ExperimentContext, namespace: str) -> set[str]:
-    selector = _metrics_deployment(context).spec.selector
-    pods = context.rest.items(resource_path("pods", namespace), Pod)
-    return {pod.metadata.uid for pod in pods if matches(selector, pod.labels)}
+    deployment = _metrics_deployment(context)
+    app = Application(DEPLOYMENT, namespace, deployment.name)
+    return {pod.metadata.uid for pod in pods_of(context.rest, app, deployment.spec.selector)}
 
 
 def _scale(rest: Rest, namespace: str, deployment: str, replicas: int, **preconditions: str) -> None:

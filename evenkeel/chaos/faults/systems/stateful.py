@@ -72,7 +72,7 @@ def target_system(context: ExperimentContext) -> TargetSystem:
     """
     if context.target == labelled_system.TARGET:
         own = _labelled(context)
-        pods = partial(labelled_system.list_pods, context.rest, own.namespace, own.member_selector)
+        pods = partial(own.members, context.rest)
         return TargetSystem(own.title, own.member_selector, pods, partial(own.leader, context.rest))
     system, access = _provided(context)
     pods = partial(access.pods, system.name)
