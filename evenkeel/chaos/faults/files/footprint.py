@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from evenkeel.chaos.context.application import DEPLOYMENT, STATEFUL_SET, Application, pods_of
 from evenkeel.chaos.faults.changes.footprint import deletes_volumes_when_scaled
 from evenkeel.chaos.faults.files.activities import Activity, is_namespace_name, variable_names
 from evenkeel.chaos.safety import overlap
@@ -16,7 +17,6 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, resource_path
-from evenkeel.kube.selectors import matches
 from evenkeel.kube.snapshot.views.rollout import deployment_bounds
 
 SCALE_ACTIONS = {
@@ -173,8 +173,8 @@ def _resized(rest: Rest, action: str, arguments: Arguments) -> Footprint:
     namespace = str(arguments["ns"])
     path = workload_path(action, arguments)
     workload = rest.get(path, Deployment)  # a StatefulSet has its selector in the same place
-    pods = rest.items(resource_path("pods", namespace), Pod)
-    uids = {pod.metadata.uid for pod in pods if matches(workload.spec.selector, pod.labels)}
+    app = Application(STATEFUL_SET if action == "scale_statefulset" else DEPLOYMENT, namespace, str(arguments["name"]))
+    uids = {pod.metadata.uid for pod in pods_of(rest, app, workload.spec.selector)}
     if action in SCALE_ACTIONS:
         removed = len(uids) - int(arguments["replicas"])
         return Footprint(uids=uids if removed else (), namespace=namespace, max_pods=max(removed, 0), once=True)
