@@ -132,7 +132,9 @@ def _estimate_once(config: pytest.Config) -> None:
         if audit.narrowing is not None:
             measured = msgspec.structs.replace(measured, gaps=list(filter(audit.narrowing.has_gap, measured.gaps)))
         config.stash[COVERAGE_KEY] = msgspec.structs.replace(
-            measured, in_baseline=audit.input.waivers.debt.covers_unevaluated
+            measured,
+            gaps=audit.input.marked_gaps(measured.gaps),
+            in_baseline=audit.input.waivers.debt.covers_unevaluated,
         )
         failure_matrix = coverage.with_gap_rows(failure_matrix, measured.gaps)
     config.stash[ESTIMATES] = failure_matrix

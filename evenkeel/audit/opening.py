@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -20,6 +21,7 @@ from evenkeel.base import profile as profiles
 from evenkeel.base.inputs import work_tree
 from evenkeel.base.inputs.limits import LimitError
 from evenkeel.base.profile import Profile, ProfileError, baseline, measurements, on_kind, policy_file
+from evenkeel.base.result.coverage import GENERATED_KINDS, CoverageGap
 from evenkeel.base.wording import one_line, relative_path
 from evenkeel.kube import clusters
 from evenkeel.kube.clusters import detection
@@ -164,12 +166,24 @@ class Input:
 
     def new_problems(self) -> list[Problem]:
         """Return the `problems` that the baseline does not accept. They make the input invalid."""
-        if self.environment is None or not self.profile.baseline:
-            return self.problems()
-        baseline_path = Path(self.profile.baseline)
-        counts = unreadable_files(self.environment, baseline_path)
-        accepted = {file for file, count in counts.items() if self.waivers.debt.covers_file(file, count)}
+        accepted, baseline_path = self._accepted_files(), Path(self.profile.baseline)
         return [problem for problem in self.problems() if _from_baseline(problem.file, baseline_path) not in accepted]
+
+    def marked_gaps(self, gaps: Sequence[CoverageGap]) -> list[CoverageGap]:
+        """Return the gaps, of which those that were not rendered are `inconclusive` unless the baseline has them."""
+        accepted, baseline_path = self._accepted_files(), Path(self.profile.baseline)
+        unaccepted = {
+            (gap.name, gap.reason)
+            for gap in _unrendered(self.snapshot())
+            if _baseline_key(gap, baseline_path) not in accepted
+        }
+        return [msgspec.structs.replace(gap, inconclusive=(gap.name, gap.reason) in unaccepted) for gap in gaps]
+
+    def _accepted_files(self) -> set[str]:
+        if self.environment is None or not self.profile.baseline:
+            return set()
+        counts = unreadable_files(self.environment, Path(self.profile.baseline))
+        return {file for file, count in counts.items() if self.waivers.debt.covers_file(file, count)}
 
     def policy_scope(self) -> PolicyScope:
         """Return the snapshots that the policy's selectors are matched against. It may raise what `snapshot` raises.
@@ -178,13 +192,12 @@ class Input:
         """
         environment = self.environment
         snapshots = environment.siblings if environment is not None and environment.siblings else {"": self.snapshot()}
-        is_incomplete = any(snapshot.gaps or snapshot.problems for snapshot in snapshots.values())
-        is_incomplete |= environment is not None and not self.profile.environments.keys() <= snapshots.keys()
-        return PolicyScope(
-            snapshots,
-            is_partial=is_incomplete or bool(self.namespace) or self._is_below_policy(),
-            base=environment.base if environment is not None else None,
-        )
+        base = environment.base if environment is not None else None
+        is_declared = environment is None or environment.is_declared
+        is_copy = on_kind.applies(self.options.provider, next(iter(self.options.environment), ""))
+        if is_copy or (not is_declared and (self.profile.environments or self._is_below_policy())):
+            return PolicyScope(snapshots, is_partial=True, base=base)
+        return PolicyScope.of(self.profile, snapshots, base)
 
     def _is_below_policy(self) -> bool:
         """Return whether the policy was found above the audited paths, where it may also describe their neighbours."""
@@ -203,9 +216,22 @@ def manifest_problems(snapshot: Snapshot) -> list[Problem]:
 
 
 def unreadable_files(environment: Environment, baseline_path: Path) -> Counter[str]:
-    """Return the number of `manifest_problems` by the path of their file, relative to the baseline's directory."""
+    """Return how much could not be read or rendered, by its object or by its path from the baseline's directory."""
     problems = manifest_problems(environment.snapshot)
-    return Counter(_from_baseline(problem.file, baseline_path) for problem in problems)
+    unread = Counter(_from_baseline(problem.file, baseline_path) for problem in problems)
+    return unread + Counter(_baseline_key(gap, baseline_path) for gap in _unrendered(environment.snapshot))
+
+
+def _unrendered(snapshot: Snapshot) -> list[CoverageGap]:
+    """Return the gaps of valid manifests, except those in ConfigMaps and Secrets, which a checkout often lacks."""
+    gaps = () if snapshot.live else snapshot.gaps
+    return [gap for gap in gaps if not gap.invalid and not (gap.kinds and {*gap.kinds} <= {*GENERATED_KINDS})]
+
+
+def _baseline_key(gap: CoverageGap, baseline_path: Path) -> str:
+    """Return the name of the gap's object, which stays if its file is moved, or else the path of its file."""
+    is_object = re.fullmatch(r"[A-Z]\w+ \S+", gap.name)
+    return gap.name if is_object or not gap.file else _from_baseline(gap.file, baseline_path)
 
 
 def _from_baseline(file: str, baseline_path: Path) -> str:

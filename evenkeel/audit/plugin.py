@@ -21,11 +21,11 @@ from evenkeel.audit.control import LAYERS, SEVERITIES, Control, get_control
 from evenkeel.audit.expect import Expect
 from evenkeel.audit.fixture_names import control_fixture
 from evenkeel.audit.fixtures import VIEW_FIXTURES
-from evenkeel.audit.selectors import PolicyScope
+from evenkeel.audit.selectors import PolicyScope, check_statements
 from evenkeel.audit.session import AuditSession
 from evenkeel.audit.waivers import Waivers
 from evenkeel.base.inputs import limits
-from evenkeel.base.profile import Profile
+from evenkeel.base.profile import Profile, ProfileError
 from evenkeel.base.result.model import NEEDS_CLUSTER
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.wording import printable
@@ -150,6 +150,7 @@ def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config
     collected_ids = config.stash[COLLECTED_IDS_KEY]  # `items` lacks those that -k or -m deselected
     if not session.testsfailed:  # a waived control may be in a file that could not be collected, which fails the run
         audit.check_waivers(collected_ids)
+        _check_statements(audit.input.profile, collected_ids)
     expression = audit.option("controls")
     standard_only = not audit.option("complete")
     named = f"{expression} {config.getoption('keyword')}"
@@ -169,6 +170,13 @@ def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config
     items[:] = sorted(selected, key=_execution_order)
     if any(_item_control(item) is not None for item in items) and not config.getoption("collectonly"):
         audit.check_source()
+
+
+def _check_statements(profile: Profile, collected_ids: set[str]) -> None:
+    try:
+        check_statements(profile, collected_ids - catalogue.all_controls().keys() if profile.statements else ())
+    except ProfileError as error:
+        raise pytest.UsageError(str(error)) from error
 
 
 def _item_control(item: pytest.Item) -> Control | None:

@@ -42,7 +42,13 @@ def print_results(results: Sequence[AuditResult], output: str, *, advice: bool =
     else:
         text = summary(runs, brief=output == "matrix", advice=advice, show_all=show_all)
         typer.echo(github(gating, text) if output == "github" else text)
-        if gating and all(result.exit_code == EXIT_NOTHING_EVALUATED for result in results if result.matters):
+        is_evaluated = any(run.matrix and run.matrix.has_evaluated_service for run in gating)
+        if is_evaluated and (names := _unrendered_names(results)):
+            print_stderr(
+                f"exit code {EXIT_NOTHING_EVALUATED}, because this was not rendered: {names}. "
+                "Correct that, leave it out of `environments`, or accept it in the baseline (`evenkeel init`)"
+            )
+        elif gating and all(result.exit_code == EXIT_NOTHING_EVALUATED for result in results if result.matters):
             print_stderr(f"nothing to evaluate: {_why_nothing_was_evaluated(gating)}")
     if not any(result.matters for result in results):
         names = one_line(join_truncated([run.cluster.environment for run in runs]))
@@ -119,6 +125,15 @@ def summary(
             ],
         )
     )
+
+
+def _unrendered_names(results: Sequence[AuditResult]) -> str:
+    """Return the names of the gaps that decide the exit code, or an empty string if none does."""
+    if environment_audits.exit_code(results) != EXIT_NOTHING_EVALUATED:
+        return ""
+    coverages = (result.run.coverage for result in results if result.run and result.matters)
+    names = dict.fromkeys(gap.name for coverage in coverages if coverage for gap in coverage.inconclusive_gaps)
+    return one_line(join_truncated(list(names)))
 
 
 def _why_nothing_was_evaluated(runs: Sequence[Run]) -> str:

@@ -24,17 +24,17 @@ from evenkeel.report.wording import count
     last=True,
 )
 def test_policy_is_current(profile: Profile, waivers: Waivers, policy_scope: PolicyScope, expect: Expect) -> None:
-    """This control runs after all others. No waiver and no entry of the baseline may have expired. Each selector of
-    services or namespaces must match something, and a tier of your own must have an objective. Each waiver must have
-    matched a finding, unless its control was unknown or not applicable. In a repository with several environments, a
-    waiver only has to select an object. If the audit covers only a part of what the policy may describe, a selector
-    without a match is unknown. It still fails if `scope.include` leaves out something in the audited part. Entries of
-    the baseline that have expired or are fixed are only advice.
+    """This control runs after all others. No waiver and no entry of the baseline may have expired. Each entry that
+    names objects, namespaces or node pools must match something, and a tier of your own must have an objective. Each
+    waiver must have matched a finding, unless its control was unknown or not applicable. In a repository with several
+    environments, a waiver only has to select an object. An entry without a match is unknown if it may be meant for a
+    namespace or an environment that the audit has not seen entirely. It still fails if `scope.include` leaves out
+    something in the audited part. Entries of the baseline that have expired or are fixed are only advice.
     """
 
-    def report(selector: Waiver | UnmatchedSelector, message: str, *, path: str = "", conclusive: bool = False) -> None:
-        """Report a selector without a match: as unknown if the input is partial and it is not `conclusive`."""
-        if policy_scope.is_partial and not conclusive:
+    def report(selector: Waiver | UnmatchedSelector, message: str, *, path: str = "", conclusive: bool) -> None:
+        """Report a selector without a match, as unknown unless it is `conclusive`."""
+        if not conclusive:
             expect.uncertain(f"{selector.file}:{selector.line}", f"{message} in this part of the input")
         else:
             expect(selector, False, message, path=path)
@@ -42,9 +42,10 @@ def test_policy_is_current(profile: Profile, waivers: Waivers, policy_scope: Pol
     for waiver in waivers.waivers:
         expect(waiver, not waivers.expired(waiver), f"expired on {waiver.expires}", path="expires", value=waiver.owner)
     if policy_scope.base is None:  # the audit does not compare a change with its base commit
+        is_whole = not policy_scope.is_partial and not any(state.gaps for state in policy_scope.environments.values())
         for waiver in waivers.unmatched():
             if len(policy_scope.environments) == 1 or _is_misdirected(waiver, policy_scope):
-                report(waiver, "no finding matches this waiver any more", path="selector")
+                report(waiver, "no finding matches this waiver any more", path="selector", conclusive=is_whole)
         for selector in unmatched_selectors(profile, policy_scope):
             report(selector, selector.message, conclusive=selector.is_conclusive)
     else:

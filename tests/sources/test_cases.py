@@ -36,7 +36,7 @@ EXPECTED = {
     "dump-counts-twice/in": Expected(1, {"shop/web": "OUT"}, omits=("STUCK", REASSURANCE), failed=("APP-01",)),
     "dump-json-stream/in": Expected(1, {"shop/web": "OUT"}),
     "dump-operator-pod/in": Expected(5, {"shop/web": "?"}, omits=("STUCK", REASSURANCE)),
-    "encrypted-prod-values-unmentioned/in": Expected(0, prints=("values-prod.yaml ? ? ?", "it is encrypted")),
+    "encrypted-prod-values-unmentioned/in": Expected(5, prints=("values-prod.yaml ? ? ?", "it is encrypted")),
     "exit-0-when-only-a-job-was-read/in": Expected(5, prints=("in/shop ? ? ?",)),
     "forty-pods-may-share-a-node/in": Expected(0, {"site": "¼ fail"}, omits=(), not_failed=("APP-19",)),
     "helmfile-defaults-are-counted/in": Expected(5, prints=("helmfile.yaml ? ? ?",), not_failed=("APP-13", "APP-28")),
@@ -46,7 +46,7 @@ EXPECTED = {
     "vendored-sample-values-exit-4/in": Expected(4, prints=("helmfile.yaml ? ? ?",)),  # until `init`: test_helmfile.py
     "worker-gets-requests/in": Expected(1, {"mailer": "OUT"}, omits=("OUT 2 s", REASSURANCE)),
     "flux-passes-unseen/in": Expected(5, {"HelmRelease web": "?"}, ("No workload was seen.", "1 HelmRelease")),
-    "gitops-false-failures/in": Expected(0, {"HelmRelease ops/web": "?"}, not_failed=("APP-33", "LCM-22")),
+    "gitops-false-failures/in": Expected(5, {"HelmRelease ops/web": "?"}, not_failed=("APP-33", "LCM-22")),
     "headline-drops-maybe/in": Expected(1, prints=("1 of 3 services goes down, and 2 more may.",)),
     "helm-test-pod/in": Expected(1, {"web": "OUT"}, omits=("STUCK", REASSURANCE), failed=("APP-01",)),
     "lease-guess/in": Expected(1, {"planner": "OUT"}, ("it may be a controller",)),

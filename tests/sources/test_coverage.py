@@ -55,7 +55,7 @@ def audit(subject: Environment, *options: str) -> Run:
 def test_no_report_of_a_run_with_a_gap_passes_or_reassures() -> None:
     assert audit(environment(ROBUST), "--controls=APP-01,APP-36").summary.verdict is Verdict.PASS
     run = audit(environment(ROBUST, gaps=(GAP,)), "--controls=APP-01,APP-36")
-    assert (run.summary.verdict, run.summary.exit_code) == (Verdict.UNKNOWN, 0)
+    assert (run.summary.verdict, run.summary.exit_code) == (Verdict.UNKNOWN, 5)
     assert text.render(run).splitlines()[1] == "Evaluated 1 workload. Not rendered or read: 1 HelmRelease."
     reports = [render(run) for render in (text.render, markdown.render, junit.render, csv.render, sarif.render)]
     for report in (*reports, html.render(run, ""), annotations.github([run], ""), str(annotations.gitlab([run]))):

@@ -20,7 +20,7 @@ from evenkeel.audit.regressions.pairing import objects_by_reference
 from evenkeel.audit.waivers import WAIVER_ANNOTATION, annotations_by_object
 from evenkeel.base import profile as profiles
 from evenkeel.base.inputs import work_tree
-from evenkeel.base.profile import baseline, measurements, policy_file
+from evenkeel.base.profile import baseline, limit_names, measurements, policy_file
 from evenkeel.base.result.base_comparison import Difference, SourceLine
 from evenkeel.base.result.cell_comparison import Direction
 from evenkeel.base.wording import relative_path
@@ -62,8 +62,11 @@ class Settings:
             OSError: The custom controls are reached through a link that leaves the checkout.
         """
         policy = self.policy()
-        if policy is not None and not _was_deleted(tree, policy) and (name := profiles.load(policy=policy).baseline):
-            baseline.read(Path(name))
+        if policy is not None and not _was_deleted(tree, policy):
+            profile = profiles.load(policy=policy)
+            limit_names.check(profile)
+            if profile.baseline:
+                baseline.read(Path(profile.baseline))
         dependencies = value_of(self.arguments, "--dependencies")
         if not (dependencies and _was_deleted(tree, Path(dependencies))):
             measurements.load(dependencies, policy, self.paths)

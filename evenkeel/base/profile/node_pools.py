@@ -32,6 +32,8 @@ class NodePool(Section, frozen=True):
     """The wait before a blue-green upgrade deletes the old nodes."""
     labels: dict[str, str] | None = None
     """The labels that new nodes get. If omitted, they are assumed to get those that all present nodes share."""
+    taints: tuple[Annotated[str, Meta(pattern=r"^[^=:]+(=[^:]*)?:\w+$")], ...] | None = None
+    """The taints that new nodes get, as KEY=VALUE:EFFECT. If omitted, they get those of the present nodes."""
     node_start_s: Seconds | None = None
     """The time until a new node is Ready. By default, both 30 s and 3 min are simulated."""
 

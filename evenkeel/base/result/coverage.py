@@ -26,6 +26,9 @@ class CoverageGap(Struct, kw_only=True, frozen=True, omit_defaults=True):
     invalid: Annotated[bool, Meta(description="true: the file is broken YAML, which gives exit code 4")] = False
     kinds: Annotated[tuple[str, ...], Meta(description="the only kinds of objects that it can hold; empty: any")] = ()
     namespaces: Annotated[tuple[str, ...], Meta(description="the only namespaces that it affects; empty: any")] = ()
+    inconclusive: Annotated[
+        bool, Meta(description="true: it was not rendered and is not in the baseline, which gives exit code 5")
+    ] = False
 
 
 class Coverage(Struct, kw_only=True, frozen=True):
@@ -51,3 +54,8 @@ class Coverage(Struct, kw_only=True, frozen=True):
     def complete(self) -> bool:
         """Whether there is a workload, each one was evaluated, and no gap could hide another."""
         return self.workloads > 0 and not self.unknown_workloads and not self.gaps
+
+    @property
+    def inconclusive_gaps(self) -> list[CoverageGap]:
+        """The gaps that keep the audit from exiting with 0."""
+        return [gap for gap in self.gaps if gap.inconclusive]

@@ -114,10 +114,11 @@ def _verdict(run: Run) -> Verdict:
 
 
 def _exit_code(run: Run, verdicts: Iterable[Verdict]) -> int:
+    is_unrendered = run.coverage is not None and bool(run.coverage.inconclusive_gaps)
     return exit_code_for(
         verdicts,
         if_unknown=EXIT_FAILED if run.strict and _has_unknowns(run) else 0,
-        evaluated=not (_evaluated_nothing(run) or _has_inconclusive_faults(run)),
+        evaluated=not (is_unrendered or _evaluated_nothing(run) or _has_inconclusive_faults(run)),
         interrupted=run.state is State.INTERRUPTED,
         # In a run of `prove`, which has a plan, problems are warnings about the cluster and not bad input.
         bad_input=bool(run.problems) and run.plan is None,

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from evenkeel.base import profile
-from evenkeel.base.profile import Profile
+from evenkeel.base.profile import Profile, limit_names
 from evenkeel.kube import clusters
 
 _BY_DISTRIBUTION = {"kind": "kind", **dict.fromkeys(("EKS", "GKE", "AKS", "TKE", "ACK"), "managed")}
@@ -27,4 +27,6 @@ def select_profile(requested: str, facts: Mapping[str, Any], policy: Path | None
         detected = clusters.provider(str(provider)).profile
     else:
         detected = _BY_DISTRIBUTION.get(str(facts.get("distribution")), profile.DEFAULT_PROFILE)
-    return profile.load(requested, policy, detected=detected).for_namespace(str(facts.get("namespace") or ""))
+    selected = profile.load(requested, policy, detected=detected)
+    limit_names.check(selected)
+    return selected.for_namespace(str(facts.get("namespace") or ""))

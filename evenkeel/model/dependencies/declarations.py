@@ -56,7 +56,7 @@ def from_profile(inventory: Inventory, profile: Profile) -> Iterator[Declaration
             yield Gap(UNKNOWN_IN_PROFILE, source_name)
             continue
         for target_name, strength in strengths.items():
-            if target := _target(inventory, target_name, strength):
+            if target := resolve(inventory, target_name, strength):
                 yield Declaration(source, target, STRENGTHS[strength], f"profile: dependencies.{source_name}")
             else:
                 yield Gap(UNKNOWN_IN_PROFILE, target_name, _unresolved(source, target_name, strength))
@@ -116,7 +116,7 @@ def _parse(inventory: Inventory, source: Service | Component, obj: Object, value
         match = _ENTRY.fullmatch(entry)
         if match is None:
             yield Gap(INVALID_ENTRY, place)
-        elif target := _target(inventory, match[1], match[2] or "hard", obj.namespace):
+        elif target := resolve(inventory, match[1], match[2] or "hard", obj.namespace):
             evidence = f"{obj.reference}: annotation {ANNOTATION}"
             yield Declaration(source, target, STRENGTHS[match[2] or "hard"], evidence)
         else:
@@ -128,7 +128,7 @@ def _unresolved(source: Service | Component, target: str, strength: str) -> tupl
     return (edge,) if strength == "hard" else ()
 
 
-def _target(inventory: Inventory, name: str, strength: str, default_namespace: str = "") -> str:
+def resolve(inventory: Inventory, name: str, strength: str, default_namespace: str = "") -> str:
     """Return the reference of a declaration's target, or an empty string if there is none.
 
     A route, such as an Ingress, can only be declared as `none`. Its name is then accepted without being looked up.

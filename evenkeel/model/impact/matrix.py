@@ -87,7 +87,7 @@ def _upgrade_assumptions(cluster: Cluster) -> Iterator[str]:
     strategies = pools.strategies(cluster)
     yield from pools.assumptions(strategies)
     yield from (f"not simulated: {caveat.text}" for strategy in strategies for caveat in strategy.caveats)
-    yield from (f"ignored in the policy: {problem}" for problem in pools.unused_settings(cluster))
+    yield from (f"ignored in the policy: {problem}" for _, problem in pools.unused_settings(cluster))
 
 
 def service_graph(model: Model, preferred: str = "") -> ServiceGraph:

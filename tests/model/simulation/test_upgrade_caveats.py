@@ -151,3 +151,23 @@ def test_a_spot_pool_of_aks_is_never_a_go(priority: str, is_go: bool) -> None:
 def test_a_pool_without_nodes_is_left_out_of_a_list() -> None:
     pools = [{"name": name, "vmSize": "x", "count": count} for name, count in (("main", 3), ("gpu", 0))]
     assert list(read_descriptions(pools)) == list(read_descriptions({"agentPoolProfiles": pools})) == ["main"]
+
+
+TAINT = {"key": "team", "value": "x", "effect": "NO_SCHEDULE"}
+
+
+@pytest.mark.parametrize(("tolerated", "verdict"), [("team", "pass"), ("other", "unknown")])
+@pytest.mark.parametrize(
+    ("labels", "document"),
+    [
+        (EKS, {"nodegroup": {"nodegroupName": "main", "taints": [TAINT]}}),
+        (GKE, {"name": "main", "selfLink": "/nodePools/main", "config": {"taints": [TAINT]}}),
+        (AKS, {"name": "main", "vmSize": "x", "nodeTaints": ["team=x:NoSchedule"]}),
+    ],
+)
+def test_a_taint_of_new_nodes_that_pods_do_not_tolerate_rules_out_a_go(
+    labels: Manifest, document: Manifest, tolerated: str, verdict: str
+) -> None:
+    toleration = {"key": tolerated, "value": "x", "effect": "NoSchedule"}
+    web = [*app("web", "a1 b1", {"tolerations": [toleration]}), budget(maxUnavailable=1)]
+    assert prediction(*pool(labels), *web, taints=read_descriptions(document)["main"].taints).verdict == verdict

@@ -86,7 +86,7 @@ def _upgrade_of(names: Sequence[str], cluster: Cluster) -> Upgrade:
     known = sorted({strategy.pool for strategy in strategies})
     if not known:
         raise RequestError("the cluster has no Ready node to upgrade; check it with `kubectl get nodes`")
-    if problem := next(pools.unused_settings(cluster), ""):
+    if problem := next((problem for _, problem in pools.unused_settings(cluster)), ""):
         raise RequestError(problem)
     for name in names:
         if name not in known and name != ALL_POOLS:

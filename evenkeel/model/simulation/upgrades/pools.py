@@ -12,7 +12,8 @@ import msgspec
 from evenkeel.base.extensions import collect
 from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.wording import join_truncated
-from evenkeel.kube.node_matching import required_label_keys
+from evenkeel.kube.node_matching import required_label_keys, tolerates
+from evenkeel.kube.objects.cluster import Taint
 from evenkeel.kube.unstructured import get_nested, mappings
 from evenkeel.model.dependencies.inventory import is_exposed
 from evenkeel.model.scheduling.state import NodeInfo
@@ -43,7 +44,9 @@ def _strategy(provider: Provider, pool: Pool, cluster: Cluster) -> Strategy:
     if provider is one_at_a_time.PROVIDER:
         return strategy
     strategy = _with_label_checks(strategy, pool, cluster)
-    return replace(strategy, caveats=(*strategy.caveats, *_exposed_daemon_sets(pool, cluster)))
+    return replace(
+        strategy, caveats=(*strategy.caveats, *_untolerated_taints(pool), *_exposed_daemon_sets(pool, cluster))
+    )
 
 
 def _with_label_checks(strategy: Strategy, pool: Pool, cluster: Cluster) -> Strategy:
@@ -64,6 +67,21 @@ def _with_label_checks(strategy: Strategy, pool: Pool, cluster: Cluster) -> Stra
         elif stated is None and not node_templates.is_system_label(key, pool.nodes):
             assumed.append(f"node pool {pool.name} gives new nodes the label {key}")
     return replace(strategy, caveats=tuple(caveats), assumed=tuple(assumed))
+
+
+def _untolerated_taints(pool: Pool) -> Iterator[Caveat]:
+    """Yield a caveat for each taint of new nodes that pods on the present ones do not tolerate."""
+    for stated in pool.settings.taints or ():
+        name, _, effect = stated.rpartition(":")
+        key, _, value = name.partition("=")
+        taint = Taint(key=key, value=value, effect=effect)
+        owners = frozenset(pod.owner for pod in pool.evictable_pods if not tolerates(pod.info.spec.tolerations, taint))
+        if owners and effect != "PreferNoSchedule":
+            text = (
+                f"new nodes of pool {pool.name} get the taint {key}, which {owner_names(owners)} does not tolerate; "
+                "add a toleration, or remove the taint from the pool's configuration"
+            )
+            yield Caveat(text, owners)
 
 
 def _needed_labels(pool: Pool) -> dict[str, frozenset[Owner]]:
@@ -104,17 +122,22 @@ def unready_nodes(cluster: Cluster) -> dict[str, list[str]]:
     return by_pool
 
 
-def unused_settings(cluster: Cluster) -> Iterator[str]:
-    """Yield a sentence for each entry of the policy's `node_pools` that has no effect on this cluster."""
-    provider_of = {name: provider for provider, name in map(_pool_of, cluster.state.nodes.values())}
+def providers_by_pool(cluster: Cluster) -> dict[str, Provider]:
+    """Return the provider of each pool that has a node."""
+    return {name: provider for provider, name in map(_pool_of, cluster.state.nodes.values())}
+
+
+def unused_settings(cluster: Cluster) -> Iterator[tuple[str, str]]:
+    """Yield the name and a sentence for each entry of the policy's `node_pools` that has no effect on this cluster."""
+    provider_of = providers_by_pool(cluster)
     for name, pool in cluster.node_pools.items():
         if name not in provider_of:
-            yield f"the cluster has no node pool {name!r}; it has {join_truncated(sorted(provider_of), 10)}"
+            yield name, f"the cluster has no node pool {name!r}; it has {join_truncated(sorted(provider_of), 10)}"
             continue
         known = provider_of[name].settings
         for key, value in msgspec.structs.asdict(pool).items():
             if value is not None and key not in known and f"{key}: {value}" not in known:
-                yield f"`{key}: {value}` does not apply to node pool {name}; is it meant for another provider?"
+                yield name, f"`{key}: {value}` does not apply to node pool {name}; is it meant for another provider?"
 
 
 def has_provider(node: NodeInfo) -> bool:

@@ -9,6 +9,7 @@ from typing import Any, ClassVar, NamedTuple, Self, TypeVar
 from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.wording import join_truncated
 from evenkeel.kube.quantities import resolve_int_or_percent
+from evenkeel.kube.unstructured import mappings, text
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation import cloud
 from evenkeel.model.simulation.engine import Process, Simulation
@@ -25,6 +26,14 @@ class Caveat(NamedTuple):
 
     text: str
     owners: frozenset[Owner] = frozenset()
+
+
+def described_taints(document: Mapping[str, Any], path: str) -> list[str] | None:
+    """Return the taints in the output of `aws` or `gcloud`, which write NO_SCHEDULE, as KEY=VALUE:EFFECT."""
+    return [
+        f"{text(taint, 'key')}={text(taint, 'value')}:{text(taint, 'effect').title().replace('_', '')}"
+        for taint in mappings(document, path)
+    ] or None
 
 
 def owner_names(owners: Iterable[Owner]) -> str:

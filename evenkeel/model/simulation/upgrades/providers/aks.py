@@ -74,6 +74,7 @@ def _read_description(document: Mapping[str, Any]) -> tuple[str, Mapping[str, An
         "drain_timeout_s": 60 * timeout or None,
         "soak_s": 60 * soak,
         "labels": unstructured.mapping(document, "nodeLabels"),
+        "taints": unstructured.texts(document, "nodeTaints") or None,
     }
 
 
@@ -83,7 +84,7 @@ PROVIDER = Provider(
     strategy=_strategy,
     settings=(
         *("strategy: surge", "max_surge", "max_unavailable", "drain_timeout_s", "force", "soak_s"),
-        *("labels", "node_start_s"),
+        *("labels", "taints", "node_start_s"),
     ),
     read_description=_read_description,
 )

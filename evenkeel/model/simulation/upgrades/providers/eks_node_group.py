@@ -13,7 +13,7 @@ from evenkeel.kube import unstructured
 from evenkeel.kube.node_matching import CORDON_TAINT, tolerates
 from evenkeel.model.simulation.model import Cluster
 from evenkeel.model.simulation.timeline import AtDeadline, Deadline
-from evenkeel.model.simulation.upgrades.strategy import Caveat, Pool, Provider, Strategy, owner_names
+from evenkeel.model.simulation.upgrades.strategy import Caveat, Pool, Provider, Strategy, described_taints, owner_names
 from evenkeel.model.simulation.upgrades.surge import Surge
 
 SOURCE = 'EKS documentation, "Understand each phase of node updates"'
@@ -66,6 +66,7 @@ def _read_description(document: Mapping[str, Any]) -> tuple[str, Mapping[str, An
         "max_unavailable": f"{percentage}%" if percentage else update.get("maxUnavailable"),
         "strategy": "minimal" if update.get("updateStrategy") == "MINIMAL" else "surge",
         "labels": unstructured.mapping(document, "nodegroup.labels"),
+        "taints": described_taints(document, "nodegroup.taints"),
     }
 
 
@@ -73,6 +74,6 @@ PROVIDER = Provider(
     rank=30,
     pool_of=lambda node: node.labels.get("eks.amazonaws.com/nodegroup"),
     strategy=_strategy,
-    settings=("strategy: surge", "strategy: minimal", "max_unavailable", "force", "labels", "node_start_s"),
+    settings=("strategy: surge", "strategy: minimal", "max_unavailable", "force", "labels", "taints", "node_start_s"),
     read_description=_read_description,
 )

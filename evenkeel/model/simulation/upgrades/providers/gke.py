@@ -19,7 +19,14 @@ from evenkeel.model.simulation.drain import drain, empty
 from evenkeel.model.simulation.engine import Process, Simulation
 from evenkeel.model.simulation.model import Cluster
 from evenkeel.model.simulation.timeline import AtDeadline, Deadline
-from evenkeel.model.simulation.upgrades.strategy import Pool, Provider, Strategy, all_at_once, delete_node
+from evenkeel.model.simulation.upgrades.strategy import (
+    Pool,
+    Provider,
+    Strategy,
+    all_at_once,
+    delete_node,
+    described_taints,
+)
 from evenkeel.model.simulation.upgrades.surge import NewNodes, Surge
 
 SOURCE = 'GKE documentation, "Node upgrade strategies"'
@@ -96,15 +103,18 @@ def _read_description(document: Mapping[str, Any]) -> tuple[str, Mapping[str, An
         raise ValueError(
             f"node pool {name} uses neither surge nor standard blue-green, and other GKE strategies are not modelled"
         )
-    labels = unstructured.mapping(document, "config.labels")
+    of_nodes = {
+        "labels": unstructured.mapping(document, "config.labels"),
+        "taints": described_taints(document, "config.taints"),
+    }
     if upgrade.get("strategy") != "BLUE_GREEN":
         limits = {"max_surge": upgrade.get("maxSurge", 0), "max_unavailable": upgrade.get("maxUnavailable", 0)}
-        return name, {"strategy": "surge", "labels": labels, **(limits if upgrade else {})}
+        return name, {"strategy": "surge", **of_nodes, **(limits if upgrade else {})}
     batches = unstructured.mapping(upgrade, "blueGreenSettings.standardRolloutPolicy")
     share = batches.get("batchPercentage")
     return name, {
         "strategy": "blue-green",
-        "labels": labels,
+        **of_nodes,
         "max_unavailable": f"{ceil(100 * share)}%" if isinstance(share, int | float) else batches.get("batchNodeCount"),
         "soak_s": duration_s(unstructured.text(batches, "batchSoakDuration")),
         "pool_soak_s": duration_s(unstructured.text(upgrade, "blueGreenSettings.nodePoolSoakDuration")),
@@ -116,7 +126,7 @@ PROVIDER = Provider(
     pool_of=lambda node: node.labels.get("cloud.google.com/gke-nodepool"),
     strategy=_strategy,
     settings=(
-        *("strategy: surge", "max_surge", "max_unavailable", "drain_timeout_s", "labels", "node_start_s"),
+        *("strategy: surge", "max_surge", "max_unavailable", "drain_timeout_s", "labels", "taints", "node_start_s"),
         *("strategy: blue-green", "soak_s", "pool_soak_s"),
     ),
     read_description=_read_description,
