@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -40,7 +40,8 @@ _OTHER_TOP_LEVEL_LINE = re.compile(
     r"|\r(?!\n)|[\x85\u2028\u2029]|\A(---|\s*\n|\s*#.*)*+[ \t]",  # also after a rare line break, or if all are indented
     re.MULTILINE,
 )
-_INSTALL_HOOKS = frozenset({"pre-install", "post-install", "pre-upgrade", "post-upgrade", "crd-install"})
+_UPGRADE_HOOKS = frozenset({"pre-upgrade", "post-upgrade"})
+_INSTALL_HOOKS = _UPGRADE_HOOKS | {"pre-install", "post-install", "crd-install"}
 
 
 class TemplateError(SourceError):
@@ -59,6 +60,7 @@ class Release:
     and then `set_values` and `set_string_values`, which are Helm's `--set` and `--set-string`. `installed_by` is the
     location of the objects whose template is not in the repository. `editable` becomes the layer of the documents.
     A release that takes its chart `by_version` does not follow an edit of the chart until that has a new version.
+    `kube_version` and `api_versions` are what the chart is told about the cluster, if not the `capabilities`.
     """
 
     name: str
@@ -70,6 +72,9 @@ class Release:
     installed_by: Location | None = None
     editable: HelmValues | None = None
     by_version: bool = False
+    kube_version: str = ""
+    api_versions: Sequence[str] = ()
+    skip_crds: bool = False
 
 
 def render(repository: Repository, release: Release) -> Rendered:
@@ -119,9 +124,9 @@ def template(repository: Repository, release: Release, *, include_crds: bool = F
         reason = "a link in a chart is broken or leaves the repository; if you trust it, widen --root"
         rendered.gaps.append(CoverageGap(name=repository.label(link), reason=reason, file=str(link)))
     layers = (replace(release.editable, release=release),) if release.editable else ()
-    include_crds = include_crds or _has_other_objects_in_crds(chart)
+    has_objects_in_crds = not release.skip_crds and _has_other_objects_in_crds(chart)
     occurrences: Counter[tuple[str, str]] = Counter()
-    for source, manifest, text in _parse(_run(release, chart, include_crds=include_crds)):
+    for source, manifest, text in _parse(_run(release, chart, include_crds=include_crds or has_objects_in_crds)):
         kind = manifest["kind"]
         if kind == subcharts.PLACEHOLDER_KIND:  # printed by the chart that stands in for a missing dependency
             rendered.gaps += _missing_dependency_gaps(release, chart, manifest, fallback_location)
@@ -131,6 +136,11 @@ def template(repository: Repository, release: Release, *, include_crds: bool = F
             duplicates = frozenset() if is_schema else duplicate_keys(text)
             rendered.documents.append(Document(manifest, location or fallback_location, layers, duplicates))
         occurrences[source, kind] += 1
+    upgraded = _upgraded(release, chart) if has_objects_in_crds or _asks_for_operation(chart) else None
+    rendered.documents = [
+        replace(document, release=release.name, is_install_only=_is_install_only(document, upgraded))
+        for document in rendered.documents
+    ]
     values = [*release.values, *_defaults(chart, ENCRYPTED_PREFIX.encode())]
     values += encrypted_values.unknown_layers(release.set_string_values)
     if encrypted_values.may_decide(values, chart.files, rendered.documents):
@@ -160,6 +170,28 @@ def installed(documents: Iterable[Document]) -> Iterator[Document]:
         if events:
             annotations["helm.sh/hook"] = ",".join(sorted(events))  # as Helm reads them
         yield replace(document, is_hook=True) if events else document
+
+
+def _is_install_only(document: Document, upgraded: Collection[str] | None) -> bool:
+    """Return whether `helm upgrade` leaves an object out. `upgraded` are those that it renders, or None for all."""
+    events = hook_events(document.content)
+    return bool(events and not events & _UPGRADE_HOOKS) or (upgraded is not None and document.reference not in upgraded)
+
+
+def _upgraded(release: Release, chart: subcharts.AssembledChart) -> set[str]:
+    """Return the references of the objects that `helm upgrade` renders. Those in `crds/` are not among them."""
+    try:
+        output = _run(release, chart, include_crds=False, is_upgrade=True)
+    except SourceError:  # many charts demand the existing passwords in an upgrade
+        output = _run(release, chart, include_crds=False)
+    return {Document(manifest, Location(release.chart)).reference for _, manifest, _ in _parse(output)}
+
+
+def _asks_for_operation(chart: subcharts.AssembledChart) -> bool:
+    """Return whether a template may render other objects in an upgrade than in an installation."""
+    # The helpers of common library charts use `IsUpgrade` only to check passwords.
+    templates = (text for name, text in chart.files.items() if name.lower().endswith(FILE_SUFFIXES))
+    return any(b".IsInstall" in text for text in chart.files.values()) or any(b".IsUpgrade" in t for t in templates)
 
 
 def _has_other_objects_in_crds(chart: subcharts.AssembledChart) -> bool:
@@ -202,11 +234,12 @@ def given_values(release: Release) -> list[object]:
     return [*release.values, *(re.split(r"[,{}=]", assignment.partition("=")[2]) for assignment in assignments)]
 
 
-def _run(release: Release, chart: subcharts.AssembledChart, *, include_crds: bool) -> str:
+def _run(release: Release, chart: subcharts.AssembledChart, *, include_crds: bool, is_upgrade: bool = False) -> str:
     options = [
-        f"--kube-version={capabilities.kubernetes_version(chart.kubernetes_versions)}",
+        f"--kube-version={release.kube_version or capabilities.kubernetes_version(chart.kubernetes_versions)}",
+        f"--is-upgrade={str(is_upgrade).lower()}",
         f"--include-crds={str(include_crds).lower()}",
-        f"--api-versions={','.join(capabilities.API_VERSIONS)}",
+        f"--api-versions={','.join(release.api_versions or capabilities.API_VERSIONS)}",
     ]
     arguments, files = command_line(release, chart)
     try:

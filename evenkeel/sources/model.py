@@ -68,7 +68,7 @@ class Document:
     `location` is where a user would look for it: its manifest, its template, or the resource that installs a chart from
     elsewhere. `layers` are the places that can change it, innermost first. A plain manifest has none.
     `duplicate_keys` are the paths of the keys that its chart printed twice. One that `is_hook` stays after an
-    installation, but is no part of the Helm release.
+    installation, but is no part of the Helm `release`. One that `is_install_only` is not applied by `helm upgrade`.
     """
 
     content: Manifest
@@ -76,6 +76,8 @@ class Document:
     layers: tuple[HelmValues | Overlay, ...] = ()
     duplicate_keys: frozenset[tuple[str | int, ...]] = frozenset()
     is_hook: bool = False
+    release: str = ""
+    is_install_only: bool = False
 
     @property
     def group(self) -> str:
@@ -130,19 +132,22 @@ class Rendered:
 
     `inputs` are the absolute paths of the manifests, values files, kustomization directories and chart directories that
     were used, or that failed. They are not audited again by themselves. `destination` names the cluster that the
-    objects are sent to, and is empty for the cluster of the resource that installs them.
+    objects are sent to, and is empty for the cluster of the resource that installs them. `ignored` are the inputs that
+    Flux's ignore rules leave out.
     """
 
     documents: list[Document] = field(default_factory=list)
     gaps: list[CoverageGap] = field(default_factory=list)
     inputs: set[Path] = field(default_factory=set)
     destination: str = ""
+    ignored: set[Path] = field(default_factory=set)
 
     def extend(self, other: Rendered) -> None:
         """Add the documents, gaps and inputs of `other`."""
         self.documents += other.documents
         self.gaps += other.gaps
         self.inputs |= other.inputs
+        self.ignored |= other.ignored
 
 
 class Purpose(IntEnum):

@@ -78,6 +78,7 @@ def reconcile(
         if not pending and not waiting:
             pending = clusters.add(LOCAL, prerequisites(clusters.documents(LOCAL)))
     clusters.remove_reinstalled(documents)
+    clusters.remove_ignored(documents)
     return clusters.results()
 
 
@@ -147,7 +148,9 @@ class _Clusters:
         return list(self._objects[destination].values())
 
     def add_rendered(self, destination: str, rendered: Rendered) -> list[Pending]:
-        self._results[destination].extend(Rendered(gaps=rendered.gaps, inputs=rendered.inputs))
+        self._results[destination].extend(
+            Rendered(gaps=rendered.gaps, inputs=rendered.inputs, ignored=rendered.ignored)
+        )
         return self.add(destination, rendered.documents)
 
     def add(self, destination: str, documents: Iterable[Document]) -> list[Pending]:
@@ -200,6 +203,14 @@ class _Clusters:
                 _is_placed(document, other) for other in placed[document.location]
             ):
                 del objects[identity]
+
+    def remove_ignored(self, entry_point: Iterable[Document]) -> None:
+        """Replace the entry point's objects with gaps if Flux, which also applies their directory, ignores them."""
+        objects, result = self._objects[LOCAL], self._results[LOCAL]
+        for document in entry_point:
+            if document.location.file in result.ignored and objects.pop((document.group, document.reference), None):
+                gap = document.gap if is_installer(document) else document.own_gap
+                result.gaps.append(gap("Flux ignores its file; audit the cluster, or move the file elsewhere"))
 
     def results(self) -> dict[str, Rendered]:
         for destination in self._objects:

@@ -290,3 +290,20 @@ def test_a_kustomization_that_lists_its_own_application_runs_once(tmp_path: Path
     }
     (environment,) = read_environments([write(tmp_path, files)], RenderOptions())
     assert [workload.reference for workload in environment.snapshot.list_objects(Deployment)] == ["Deployment shop/web"]
+
+
+@pytest.mark.parametrize(
+    ("options", "count"), [({}, 1), ({"kubeVersion": "1.25.0"}, 2), ({"apiVersions": ["acme.example/v1"]}, 3)]
+)
+def test_a_chart_is_rendered_for_the_cluster_that_the_application_describes(
+    tmp_path: Path, options: dict[str, Any], count: int
+) -> None:
+    replicas = (
+        '{{ if eq .Capabilities.KubeVersion.Minor "25" }}2'
+        '{{ else if .Capabilities.APIVersions.Has "acme.example/v1" }}3{{ else }}1{{ end }}'
+    )
+    files = {
+        "chart/Chart.yaml": "{apiVersion: v2, name: web, version: 1.0.0}",
+        "chart/templates/web.yaml": deployment("web", replicas),
+    }
+    assert list(installed(read(tmp_path, application(path="chart", helm=options), files)).values()) == [count]

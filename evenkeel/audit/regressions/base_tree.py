@@ -6,6 +6,7 @@ import hashlib
 import os
 import shutil
 import tempfile
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
@@ -56,6 +57,17 @@ class BaseTree:
             names.update(directory / name for name in _file_names(self.work_tree / directory))
         changed = (name for name in names if _digest(self.root / name) != _digest(self.work_tree / name))
         return sorted(self.work_tree / name for name in changed)
+
+    @cached_property
+    def moved_files(self) -> dict[Path, Path]:
+        """The former path of each file that was moved without an edit, by its path now. Both are in the checkout."""
+        deleted: dict[tuple[str, bytes | None], list[Path]] = defaultdict(list)
+        for file in (file for file in self.changed_files if not os.path.lexists(file)):
+            deleted[file.name, _digest(self.counterpart(file))].append(file)
+        added = (file for file in self.changed_files if not os.path.lexists(self.counterpart(file)))
+        return {
+            file: former.pop(0) for file in added if deleted and (former := deleted.get((file.name, _digest(file))))
+        }
 
     def in_work_tree(self, path: Path) -> Path:
         """Return the path in the checkout for one in the base. Any other path is only resolved."""

@@ -52,7 +52,7 @@ def compare(
         # No commit shows whether the gaps in generated files are new, so they are taken to be old.
         old_gaps += gaps.of_unknown_age(current_gaps, new.environment, tree)
     added_gaps, known_gaps = gaps.split_by_age(
-        old_gaps, current_gaps, gaps.moved_sources(old_environment, new.environment)
+        old_gaps, current_gaps, gaps.moved_sources(old_environment, new.environment, tree)
     )
     new_gaps = [gaps.new_gap(gap, lines) for gap in added_gaps]
     edited_gaps = list(gaps.edited_gaps(known_gaps, lines, edits, tree, strict=new.run.strict))

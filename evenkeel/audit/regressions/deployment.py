@@ -12,13 +12,13 @@ from pathlib import Path
 
 from evenkeel.audit.regressions.object_edits import ObjectEdits
 from evenkeel.audit.regressions.pairing import objects_by_reference
-from evenkeel.audit.regressions.unaudited import Change, plain_files
+from evenkeel.audit.regressions.unaudited import Change, affects_services, plain_files
 from evenkeel.base.result.base_comparison import Difference, SourceLine, unevaluated
 from evenkeel.base.wording import relative_path
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.policy import LimitRange, NetworkPolicy, PodDisruptionBudget, ResourceQuota
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
-from evenkeel.sources.model import Environment
+from evenkeel.sources.model import Document, Environment
 
 _Workload = Deployment | StatefulSet | DaemonSet
 _Restriction = NetworkPolicy | ResourceQuota | LimitRange | PodDisruptionBudget
@@ -27,17 +27,34 @@ _Restriction = NetworkPolicy | ResourceQuota | LimitRange | PodDisruptionBudget
 def unsupported_assumptions(change: Change, new: Environment, edits: ObjectEdits) -> Iterator[Difference]:
     """Yield a failure for each object of an environment whose effect depends on how the change is deployed."""
     if old := edits.environments[0]:
-        yield from _new_hooks(old, new, edits)
+        yield from _not_upgraded(old, new, edits)
     elif not new.is_declared:
         yield from _restrictions_set_apart(change, new)
 
 
-def _new_hooks(old: Environment, new: Environment, edits: ObjectEdits) -> Iterator[Difference]:
-    """Yield a failure for each object that becomes a Helm hook. It leaves the release, so an upgrade deletes it."""
-    released = {name for name, document in old.documents.items() if not document.is_hook}
-    for name, obj in edits.objects[1].items():
-        if name in released and name in new.documents and new.documents[name].is_hook:
-            yield _failure(obj, "becomes a hook, so `helm upgrade` deletes it", "remove the hook annotation")
+def _not_upgraded(old: Environment, new: Environment, edits: ObjectEdits) -> Iterator[Difference]:
+    """Yield a failure for each object that `helm upgrade` leaves otherwise than the audit has seen it.
+
+    The audit sees an installation. An upgrade deletes what has left the release, and skips what is only installed.
+    """
+    before, after = edits.objects
+    released = {name for name, document in old.documents.items() if not (document.is_hook or document.is_install_only)}
+    existing_releases = {document.release for name, document in new.documents.items() if name in before}
+    for name, document in new.documents.items():
+        if name not in after:
+            continue
+        if name in released and document.is_hook:
+            yield _failure(after[name], "becomes a hook, so `helm upgrade` deletes it", "remove the hook annotation")
+        elif document.is_install_only and document.release in existing_releases and _is_evaluated(document):
+            remedy = "make it an ordinary template: outside crds/, no hook, and not only for `.Release.IsInstall`"
+            if name in released:
+                yield _failure(after[name], "is now only installed, so `helm upgrade` deletes it", remedy)
+            elif edits.is_edited(name):
+                yield _failure(after[name], "is new or changed, but `helm upgrade` never applies it", remedy)
+
+
+def _is_evaluated(document: Document) -> bool:
+    return affects_services(document) and document.kind not in ("CustomResourceDefinition", "Job")
 
 
 def _restrictions_set_apart(change: Change, new: Environment) -> Iterator[Difference]:

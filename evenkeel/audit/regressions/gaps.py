@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
@@ -58,9 +59,14 @@ def split_by_age(
     return new, known
 
 
-def moved_sources(old: Environment | None, new: Environment) -> set[str]:
-    """Return the paths that only one of the two sides declares."""
-    return {*old.source_paths} ^ {*new.source_paths} if old and new.is_declared else set()
+def moved_sources(old: Environment | None, new: Environment, tree: BaseTree) -> set[str]:
+    """Return the paths that only one of the two sides declares, and both names of each directory that was moved."""
+    moved = {*old.source_paths} ^ {*new.source_paths} if old and new.is_declared else set()
+    for path, former in tree.moved_files.items():
+        while path.name == former.name and tree.work_tree not in (path.parent, former.parent):
+            path, former = path.parent, former.parent
+        moved |= {directory.relative_to(tree.work_tree).as_posix() for directory in (path, former)}
+    return moved
 
 
 def of_unknown_age(gaps: Sequence[CoverageGap], environment: Environment, tree: BaseTree) -> list[CoverageGap]:
@@ -77,14 +83,23 @@ def new_gap(gap: CoverageGap, lines: Sequence[ChangedLine]) -> Difference:
 def edited_gaps(
     known: Sequence[CoverageGap], lines: Sequence[ChangedLine], edits: ObjectEdits, tree: BaseTree, *, strict: bool
 ) -> Iterator[Difference]:
-    """Yield a difference for each gap that the base has too and that the change edits. It fails if `strict` is set."""
+    """Yield a difference for each gap that the base has too and that the change edits.
+
+    It fails if the gap is a whole chart or overlay of the repository, or if `strict` is set.
+    """
+    lines = [line for line in lines if line.file not in tree.moved_files]
     # If an overlay was edited but no rendered object changed, the edit is taken to be for a gap that it includes.
     overlays = _changed_overlays(edits.environments[1], lines, tree) if known and edits.is_empty else {}
     for gap in known:
         through_overlay = overlays.get(Path(gap.file)) if gap.kinds != GENERATED_KINDS else None
         line = next(_changed_lines(gap, lines), through_overlay)
         if line or edits.is_edited(gap.name):
-            yield _difference(gap, line, "was changed, but can't be evaluated", fails=strict)
+            yield _difference(gap, line, "was changed, but can't be evaluated", fails=strict or _is_own_source(gap))
+
+
+def _is_own_source(gap: CoverageGap) -> bool:
+    """Return whether a gap is the directory of a chart or overlay. Other gaps are at a file."""
+    return any(os.path.isfile(Path(gap.file, name)) for name in _DIRECTORY_FILES) if gap.file else False
 
 
 def _key(gap: CoverageGap, moved: Collection[str]) -> tuple[str, ...]:

@@ -6,6 +6,7 @@ Source: Flux documentation, "HelmRelease" and "HelmChart".
 from __future__ import annotations
 
 import hashlib
+import os
 from pathlib import Path
 
 from evenkeel.kube.unstructured import mapping, mappings, parse_embedded_yaml, text, texts
@@ -14,11 +15,13 @@ from evenkeel.sources.gitops.flux_kustomization import apply_common_fields, patc
 from evenkeel.sources.gitops.flux_sources import find_source, source_directory
 from evenkeel.sources.gitops.flux_values import Values, merge, read_values
 from evenkeel.sources.gitops.installer import Context, Installer
+from evenkeel.sources.ignore_rules import IgnoreRules, needs_ignored
 from evenkeel.sources.model import Document, HelmValues, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
 
 _MAX_RELEASE_NAME_CHARACTERS = 53
 _HASH_CHARACTERS = 12
+_RENDERED = ("templates", "crds", "charts")
 
 
 def install(release: Document, context: Context) -> list[Rendered]:
@@ -63,6 +66,7 @@ def _render(release: Document, chart: Path, values: Values, repository: Reposito
         installed_by=release.location,
         editable=HelmValues(release.location, chart, ("spec", "values")),
         by_version=_is_by_version(spec),
+        skip_crds=text(spec, "install.crds") == "Skip" or text(spec, "install.skipCRDs") == "true",
     )
     rendered = helm.render(repository, helm_release)
     for post_renderer in mappings(spec, "postRenderers"):
@@ -87,7 +91,9 @@ def _locate_chart(release: Document, context: Context) -> tuple[Path, list[Manif
     if not reference:
         return _locate_from_spec(mapping(release.content, "spec.chart.spec"), release, context)
     if text(reference, "kind") == "ExternalArtifact":
-        return source_directory(reference, release, ".", context), []
+        chart, rules = source_directory(reference, release, ".", context)
+        _require_files(context.repository, rules, chart, [])
+        return chart, []
     source = find_source(reference, release.namespace, context)
     spec = mapping(source.content, "spec")
     if source.kind == "HelmChart":
@@ -106,14 +112,15 @@ def _locate_from_spec(spec: Manifest, owner: Document, context: Context) -> tupl
     """
     reference = mapping(spec, "sourceRef")
     repository = context.repository
+    names = [*filter(None, [text(spec, "valuesFile")]), *texts(spec, "valuesFiles")]
     if text(reference, "kind") == "HelmRepository":
         url = text(find_source(reference, owner.namespace, context).content, "spec.url")
         chart = charts.locate(repository, url, text(spec, "chart"), text(spec, "version"))
         files_root = Repository(chart.resolve())
     else:
-        chart = source_directory(reference, owner, text(spec, "chart"), context)
+        chart, rules = source_directory(reference, owner, text(spec, "chart"), context)
+        _require_files(repository, rules, chart, [repository.root / name.lstrip("/") for name in names])
         files_root = repository
-    names = [*filter(None, [text(spec, "valuesFile")]), *texts(spec, "valuesFiles")]
     files = [files_root.resolve(files_root.root, name.lstrip("/")) for name in names]
     if spec.get("ignoreMissingValuesFiles") is True:
         files = [file for file in files if file.exists()]
@@ -124,6 +131,15 @@ def _locate_from_spec(spec: Manifest, owner: Document, context: Context) -> tupl
         values = merge(values, _read_values_file(files_root, file))
     defaults = _read_values_file(files_root, chart / "values.yaml") if (chart / "values.yaml").exists() else {}
     return chart, [_without_defaults(values, defaults)]
+
+
+def _require_files(repository: Repository, rules: IgnoreRules, chart: Path, values_files: list[Path]) -> None:
+    """Raise `SourceError` if Flux does not get a file that the chart's objects may depend on."""
+    below = (Path(parent, name) for top in _RENDERED for parent, _, names in os.walk(chart / top) for name in names)
+    own = [chart / "Chart.yaml", chart / "values.yaml"] if os.path.isdir(chart) else [chart]
+    for file in (*own, *values_files, *sorted(below)):
+        if file.suffix != ".md" and os.path.exists(file) and rules.ignores(file):
+            raise SourceError(needs_ignored(repository, file))
 
 
 def _read_values_file(repository: Repository, file: Path) -> Manifest:

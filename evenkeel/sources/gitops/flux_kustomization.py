@@ -8,6 +8,7 @@ Source: Flux documentation, "Kustomization".
 from __future__ import annotations
 
 import json
+import os
 from dataclasses import replace
 from pathlib import Path
 
@@ -16,6 +17,8 @@ from evenkeel.sources import kustomize
 from evenkeel.sources.gitops.flux_sources import source_directory
 from evenkeel.sources.gitops.flux_substitution import read_variables, substitute
 from evenkeel.sources.gitops.installer import Context, Installer
+from evenkeel.sources.ignore_rules import needs_ignored
+from evenkeel.sources.kustomize.kustomization import find_file
 from evenkeel.sources.model import Document, Manifest, Rendered, SourceError
 
 _GROUP = "kustomize.toolkit.fluxcd.io"
@@ -29,15 +32,19 @@ def install(kustomization: Document, context: Context) -> list[Rendered]:
         SourceError: Its source is not this repository, or the build fails.
     """
     spec = mapping(kustomization.content, "spec")
-    directory = source_directory(mapping(spec, "sourceRef"), kustomization, text(spec, "path"), context)
+    directory, rules = source_directory(mapping(spec, "sourceRef"), kustomization, text(spec, "path"), context)
     if not context.final:
         # Unless this is the last attempt, raise before the slow build if a ConfigMap or Secret with variables is not
         # rendered yet. The caller retries later.
         read_variables(kustomization, context)
-    built = kustomize.build(context.repository, directory, _overrides(spec, directory) or None)
+    built = kustomize.build(context.repository, directory, _overrides(spec, directory) or None, rules.ignores)
+    files = (find_file(path) or path for path in {directory, *built.inputs} - built.ignored)
+    if needed := {file for file in files if os.path.isfile(file) and rules.ignores(file)}:
+        gap = kustomization.gap(needs_ignored(context.repository, min(needed)))
+        return [Rendered(gaps=[gap], inputs=built.inputs, ignored=built.ignored | needed)]
     # The variables may be among the built objects: many repositories apply that ConfigMap by hand only the first time.
     variables = read_variables(kustomization, replace(context, documents=[*built.documents, *context.documents]))
-    return [_without_skipped(apply_common_fields(substitute(built, variables), spec))]
+    return [replace(_without_skipped(apply_common_fields(substitute(built, variables), spec)), ignored=built.ignored)]
 
 
 def _without_skipped(rendered: Rendered) -> Rendered:

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from evenkeel.kube.unstructured import mapping, mappings, text
 from evenkeel.sources.gitops.installer import Context, MissingReferenceError
+from evenkeel.sources.ignore_rules import IgnoreRules
 from evenkeel.sources.model import Document, Manifest, SourceError
 from evenkeel.sources.origins import explain_other_repository, is_this_repository, project_path, remote_urls
 from evenkeel.sources.repository import Repository
@@ -28,8 +29,8 @@ def find_source(reference: Manifest, namespace: str, context: Context) -> Docume
     return source
 
 
-def source_directory(reference: Manifest, owner: Document, path: str, context: Context) -> Path:
-    """Return the existing directory or file at `path` in the source that a `reference` of `owner` names.
+def source_directory(reference: Manifest, owner: Document, path: str, context: Context) -> tuple[Path, IgnoreRules]:
+    """Return the existing directory or file at `path` in the source that a `reference` of `owner` names, and its rules.
 
     The files of the checkout are used, whichever branch or tag the source follows.
 
@@ -40,6 +41,7 @@ def source_directory(reference: Manifest, owner: Document, path: str, context: C
     namespace = owner.namespace
     if text(reference, "kind") == "ExternalArtifact":
         reference, namespace, path = _artifact_origin(reference, namespace, path, context)
+    depth = len(Path(path).parts)
     if text(reference, "kind") == "OCIRepository":
         path = _path_in_repository(path, owner, context.repository)
     source = _find(reference, namespace, context)
@@ -54,7 +56,8 @@ def source_directory(reference: Manifest, owner: Document, path: str, context: C
     directory = context.repository.resolve(context.repository.root, path)
     if not os.path.exists(directory):
         raise SourceError("its path does not exist; correct it, or give the repository's root with --root")
-    return directory
+    root = context.repository.root.joinpath(*Path(path).parts[: -depth or None])
+    return directory, IgnoreRules(context.repository, root, source.content if source else {})
 
 
 def _find(reference: Manifest, namespace: str, context: Context) -> Document | None:

@@ -10,6 +10,7 @@ Read `build` in this file first, and then `staging.py`.
 from __future__ import annotations
 
 import os
+from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -60,11 +61,16 @@ def files(repository: Repository, directory: Path) -> set[Path]:
     return {kustomization.find_file(path) or path for path in (directory, *inputs(repository, directory))}
 
 
-def build(repository: Repository, directory: Path, overrides: Manifest | None = None) -> Rendered:
+def build(
+    repository: Repository,
+    directory: Path,
+    overrides: Manifest | None = None,
+    ignores: Callable[[Path], bool] = lambda file: False,
+) -> Rendered:
     """Return the objects of a kustomization, with `overrides` added to its fields.
 
     A directory without a kustomization gets one as in Flux: its manifests and kustomizations at any depth. A base,
-    resource, chart or generator that can't be rendered is a gap.
+    resource, chart or generator that can't be rendered is a gap. Files that Flux `ignores` are not searched.
 
     Raises:
         SourceError: The kustomization can't be built, or lacks a patch, component or transformer.
@@ -73,7 +79,7 @@ def build(repository: Repository, directory: Path, overrides: Manifest | None = 
     if has_kustomization(directory):
         source, scanned = kustomization.read(repository, directory), Rendered()
     else:
-        source, scanned = _generate(repository, directory)
+        source, scanned = _generate(repository, directory, ignores)
     source = replace(source, fields=kustomization.with_overrides(source.fields, overrides or {}))
     rendered = building.build(
         repository, staging.stage(source, staging.Scope(repository, building.build), scanned.documents)
@@ -98,7 +104,7 @@ def unedited(repository: Repository, directory: Path) -> Rendered:
 
 
 def transform(repository: Repository, rendered: Rendered, fields: Manifest) -> Rendered:
-    """Return documents after the inline patches and other fields of a kustomization, with their locations and layers.
+    """Return the documents of one release after the inline patches and other fields of a kustomization.
 
     Raises:
         SourceError: Kustomize failed.
@@ -109,11 +115,22 @@ def transform(repository: Repository, rendered: Rendered, fields: Manifest) -> R
     tree = staging.stage(source, staging.Scope(repository, building.build), rendered.documents)
     built = building.build(repository, tree)
     # The build has added the temporary kustomization as the last layer, which is no place that a user could edit.
-    documents = [replace(document, layers=document.layers[:-1]) for document in built.documents]
+    install_only = {document.reference for document in rendered.documents if document.is_install_only}
+    documents = [
+        replace(
+            document,
+            layers=document.layers[:-1],
+            release=rendered.documents[0].release,
+            is_install_only=document.reference in install_only,
+        )
+        for document in built.documents
+    ]
     return replace(rendered, documents=documents, gaps=rendered.gaps + built.gaps, inputs=set(rendered.inputs))
 
 
-def _generate(repository: Repository, directory: Path) -> tuple[Kustomization, Rendered]:
+def _generate(
+    repository: Repository, directory: Path, ignores: Callable[[Path], bool]
+) -> tuple[Kustomization, Rendered]:
     """Return a kustomization of the kustomizations below a directory, and the manifests outside those.
 
     Source: Flux documentation, "Kustomization", "Generating a kustomization.yaml file".
@@ -124,11 +141,14 @@ def _generate(repository: Repository, directory: Path) -> tuple[Kustomization, R
     scanned = Rendered()
     for parent, folders, names in os.walk(directory):
         visible = sorted(Path(parent, name) for name in folders if name not in _IGNORED_BY_FLUX)
-        resources += [f"./{folder.relative_to(directory)}" for folder in visible if has_kustomization(folder)]
-        folders[:] = [folder.name for folder in visible if not has_kustomization(folder)]
-        for name in sorted(names):
-            if name.endswith((".yaml", ".yml")) and name not in _IGNORED_BY_FLUX:
-                scanned.extend(plain.read_file(repository, Path(parent, name)))
+        bases = [folder for folder in visible if (file := kustomization.find_file(folder)) and not ignores(file)]
+        resources += [f"./{folder.relative_to(directory)}" for folder in bases]
+        folders[:] = [folder.name for folder in visible if folder not in bases]
+        for file in (Path(parent, name) for name in sorted(names)):
+            if file.name.endswith((".yaml", ".yml")) and file.name not in _IGNORED_BY_FLUX:
+                scanned.extend(
+                    Rendered(inputs={file}, ignored={file}) if ignores(file) else plain.read_file(repository, file)
+                )
     return Kustomization(directory, directory, {"resources": resources}), scanned
 
 

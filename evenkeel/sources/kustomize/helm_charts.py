@@ -8,6 +8,7 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
+from evenkeel.kube.unstructured import text
 from evenkeel.sources import charts, helm, plain
 from evenkeel.sources.kustomize.kustomization import Kustomization, entries, is_remote, only_known, parse, texts
 from evenkeel.sources.model import HelmValues, Location, Manifest, Rendered, SourceError
@@ -69,6 +70,8 @@ def render(repository: Repository, kustomization: Kustomization, index: int, nam
         values=values,
         installed_by=kustomization.location_of(f"name: {entry.get('name')}"),
         editable=editable,
+        kube_version=text(entry, "kubeVersion"),
+        api_versions=texts(entry, "apiVersions"),
         by_version=chart != repository.resolve(kustomization.directory, _chart_path(kustomization, entry)),
     )
     rendered = helm.template(repository, release, include_crds=bool(entry.get("includeCRDs")))

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import os
 import re
+from dataclasses import replace
 from pathlib import Path
 
 from evenkeel.kube.unstructured import mapping, mappings, text, texts
@@ -44,9 +45,14 @@ def render(source: Source) -> Rendered:
         installed_by=application.location,
         editable=_editable(source, options, files),
         by_version=is_chart(source.fields),
+        kube_version=text(options, "kubeVersion"),
+        api_versions=texts(options, "apiVersions"),
+        skip_crds=options.get("skipCrds") is True,
     )
     rendered = helm.render(source.repository, release)
     rendered.inputs.update(files)
+    # Every sync applies what an installation would.
+    rendered.documents = [replace(document, is_install_only=False) for document in rendered.documents]
     return rendered
 
 
