@@ -129,6 +129,7 @@ class CauseCode(StrEnum):
     FOREIGN_PODS = "foreign-pods"
     NO_LOCAL_ENDPOINT = "no-local-endpoint"
     BLOCKED_BY_NETWORK_POLICY = "blocked-by-network-policy"
+    BLOCKED_BY_MESH_POLICY = "blocked-by-mesh-policy"
     WRONG_ADDRESS = "wrong-address"
     WRONG_TARGET_PORT = "wrong-target-port"
 

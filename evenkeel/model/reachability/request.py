@@ -72,8 +72,8 @@ class Break:
     """Something that makes requests fail without any disruption.
 
     `subject` is the object at fault, `what` continues its name, and `summary` is short enough for a row of the matrix.
-    `control` reports it, with the field `path`, its `value` and the `target` that tells it from others in that field.
-    A `partial` break lets some requests through. With a `port`, it stops only those to that port of the Service.
+    `control`, if any, reports it, with the field `path`, its `value` and the `target` that tells it from others in that
+    field. A `partial` break lets some requests through. With a `port`, it stops only those to that port of the Service.
     `missing` has the kinds and the namespace of an object that does not exist.
     """
 

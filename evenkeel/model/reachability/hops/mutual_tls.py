@@ -1,4 +1,4 @@
-"""Checks whether a route's proxy can connect to pods for which Istio accepts only mutual TLS.
+"""Checks whether a route's proxy or a caller can connect to pods for which Istio accepts only mutual TLS.
 
 A `Break` is a problem that makes requests fail even without a disruption.
 """
@@ -20,29 +20,34 @@ from evenkeel.kube.snapshot.views.sidecars import istio_injects
 from evenkeel.model.dependencies.inventory import ANY_NAMESPACE, Component, Inventory, inventory_of
 from evenkeel.model.reachability.hops.route import CONTROL
 from evenkeel.model.reachability.peers import Peer, pods_of
-from evenkeel.model.reachability.request import Break, Certainty, Request
+from evenkeel.model.reachability.request import Break, Certainty, Origin, Request
 
 _PROXY = "istio-proxy"
 _AMBIENT_LABEL = "istio.io/dataplane-mode"
 
 
 def check_request(snapshot: Snapshot, request: Request) -> list[Break]:
-    """Return a possible break for each port in STRICT mode, unless the route's proxy is known to be in the mesh.
+    """Return a possible break for each port in STRICT mode, unless the client is in the mesh.
+
+    A route's proxy must be known to be in it. A caller is doubted only if it is known to be outside.
 
     Source: Istio documentation, "PeerAuthentication".
     """
     inventory = snapshot.derive(inventory_of)
     known = inventory.snapshot
-    if request.route is None or not known.list_objects(PeerAuthentication):
+    if request.origin is Origin.ANYWHERE or not known.list_objects(PeerAuthentication):
         return []
-    if _is_served_by_istio(known, request.route.route) or any(_is_in_mesh(known, client) for client in request.clients):
+    is_meshed = may_be_in_mesh if request.origin is Origin.CALLER else is_in_mesh
+    by_istio = request.route is not None and _is_served_by_istio(known, request.route.route)
+    if by_istio or any(is_meshed(known, client) for client in request.clients):
         return []
+    client = f"the proxy of {request.source}" if request.route else request.source
     servers = [
         component
         for component in inventory.behind(request.service)
         # Istio's own gateways accept plain connections.
         if component.serves
-        and _is_in_mesh(known, component)
+        and is_in_mesh(known, component)
         and any(c.name != _PROXY for c in component.spec.containers or ())
     ]
     return [
@@ -50,7 +55,7 @@ def check_request(snapshot: Snapshot, request: Request) -> list[Break]:
             subject=policy,
             code=CauseCode.MUTUAL_TLS_REQUIRED,
             control=CONTROL,
-            what=f"is STRICT for {server.reference}, and nothing shows the proxy of {request.source} in the mesh",
+            what=f"is STRICT for {server.reference}, and nothing shows {client} in the mesh",
             certainty=Certainty.POSSIBLE,
             port=port,
         )
@@ -73,7 +78,7 @@ def is_tunnelled(snapshot: Snapshot, request: Request, client: Component | None,
     ):
         return False
     by_istio = request.route is not None and _is_served_by_istio(known, request.route.route)
-    return _is_in_mesh(known, server) and (by_istio or (client is not None and _is_in_mesh(known, client)))
+    return is_in_mesh(known, server) and (by_istio or (client is not None and is_in_mesh(known, client)))
 
 
 def is_ambient(snapshot: Snapshot, component: Component) -> bool:
@@ -101,7 +106,21 @@ def _is_served_by_istio(snapshot: Snapshot, route: Object) -> bool:
     return False
 
 
-def _is_in_mesh(snapshot: Snapshot, component: Component) -> bool:
+def may_be_in_mesh(snapshot: Snapshot, component: Component) -> bool:
+    """Return whether the pods are in Istio's mesh, or the input lacks their Namespace, whose labels decide that."""
+    if snapshot.live or snapshot.get_object(Namespace, "", component.namespace) is not None:
+        return is_in_mesh(snapshot, component)
+    return istio_injects({"istio-injection": "enabled"}, component.pod_metadata) or is_in_mesh(snapshot, component)
+
+
+def root_namespaces(inventory: Inventory) -> set[str]:
+    """Return the namespaces whose policies apply to the whole mesh."""
+    istiods = inventory.with_labels(ANY_NAMESPACE, {"app": "istiod"})
+    return {component.namespace for component in istiods} or {"istio-system"}
+
+
+def is_in_mesh(snapshot: Snapshot, component: Component) -> bool:
+    """Return whether the pods are known to be in Istio's mesh."""
     specs = [component.spec, *(pod.spec for pod in pods_of(snapshot, component))]
     if any(container.name == _PROXY for spec in specs for container in spec.running_containers):
         return True
@@ -115,9 +134,7 @@ def _strict_policy(inventory: Inventory, server: Component, port: ServicePort) -
     The most specific setting that is not UNSET decides, in this order: port, workload, namespace and mesh.
     """
     policies = inventory.snapshot.list_objects(PeerAuthentication)
-    # A policy without a selector in Istio's root namespace applies to the whole mesh.
-    istiods = inventory.with_labels(ANY_NAMESPACE, {"app": "istiod"})
-    root_namespaces = {component.namespace for component in istiods} or {"istio-system"}
+    roots = root_namespaces(inventory)
     declared = (
         declared_port.container_port
         for declared_port in Peer.of(server).ports
@@ -129,7 +146,7 @@ def _strict_policy(inventory: Inventory, server: Component, port: ServicePort) -
     settings: list[tuple[int, str, PeerAuthentication]] = []
     for policy in policies:
         spec, is_local = policy.typed_spec, policy.namespace == server.namespace
-        if policy.namespace_wide and (is_local or policy.namespace in root_namespaces):
+        if policy.namespace_wide and (is_local or policy.namespace in roots):
             settings.append((2 if is_local else 3, policy.mode, policy))
         elif is_local and spec.selector and selectors.matches_map(spec.selector.match_labels, server.pod_labels):
             settings.append((1, policy.mode, policy))

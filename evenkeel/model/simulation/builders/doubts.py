@@ -99,15 +99,9 @@ def _doubt_about_product(workload: Workload, election: LeaderElection, members: 
 
 
 def _doubt_about_peers(workload: Workload) -> Doubt | None:
-    """Return a doubt if a workload without a known election may have a primary or need a quorum, or else None.
-
-    Only the workload's own replicas count, because other StatefulSets behind the same Service may be other shards.
-    """
+    """Return a doubt if a workload without a known election may have a primary or need a quorum, or else None."""
     if replication.has_primary(workload):
         return Doubt(0, f"{workload.reference} may lose its primary, and no known failover is visible {_ADVICE}")
     if not replication.may_need_quorum(workload):
         return None
-    tolerated = 1 if workload.effective_replicas >= replication.SMALLEST_QUORUM_GROUP else 0
-    lost = "several members" if tolerated else "a member"
-    reason = f"{workload.reference} loses {lost}, which it may need for a quorum or a shard"
-    return Doubt(tolerated, f"{reason} {_ADVICE}")
+    return Doubt(0, f"{workload.reference} loses a member, which it may need for a quorum or a shard {_ADVICE}")

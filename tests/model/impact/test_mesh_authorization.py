@@ -1,0 +1,120 @@
+"""A service whose requests the mesh may reject is `?`, and one whose requests it admits for certain is not."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.model.impact.clusters import shop_object
+from tests.model.impact.test_entry_points import HTTP, gateway, route
+from tests.model.impact.test_request_path import row, status, web
+from tests.model.simulation.builders import app, cluster_object
+
+ISTIO = "security.istio.io/v1"
+
+
+def namespace(name="shop", **metadata):
+    found = cluster_object("Namespace", name)
+    found["metadata"] |= metadata
+    return found
+
+
+def within(name, manifest):
+    manifest["metadata"]["namespace"] = name
+    return manifest
+
+
+def authorization(action="ALLOW", *rules, **spec):
+    return shop_object("AuthorizationPolicy", action.lower(), ISTIO, spec={"action": action, "rules": [*rules], **spec})
+
+
+def source(**fields):
+    return {"from": [{"source": fields}]}
+
+
+def operation(**fields):
+    return {"to": [{"operation": fields}]}
+
+
+def caller(**pod):
+    manifests = app("front", 3, {"serviceAccountName": "front"})
+    manifests[0]["metadata"]["annotations"] = {"evenkeel.dev/depends-on": "web"}
+    manifests[0]["spec"]["template"]["metadata"] |= pod
+    return manifests
+
+
+MESHED = namespace(labels={"istio-injection": "enabled"})
+OF_WEB = {"selector": {"matchLabels": {"app": "web"}}}
+
+
+@pytest.mark.parametrize("known", [[MESHED], []], ids=["injected", "no Namespace in the input"])
+@pytest.mark.parametrize(
+    ("policy", "expected"),
+    [
+        (authorization("DENY", {}), "?"),
+        (authorization("DENY"), "up"),
+        (authorization("DENY", {}, selector={"matchLabels": {"app": "other"}}), "up"),
+        (authorization("DENY", {}, targetRefs=[{"kind": "Service", "name": "web"}]), "?"),
+        (authorization("DENY", operation(methods=["GET"])), "?"),
+        (authorization("DENY", operation(ports=["8080"])), "?"),
+        (authorization("DENY", operation(ports=["9090"])), "up"),
+        (authorization("DENY", source(notRequestPrincipals=["*"])), "up"),
+        (within("istio-system", authorization("DENY", {})), "?"),
+        (within("other", authorization("DENY", {})), "up"),
+        (authorization("AUDIT", {}), "up"),
+        (authorization("ALLOW"), "?"),
+        (within("istio-system", authorization("ALLOW")), "?"),
+        (authorization("ALLOW", {}), "up"),
+        (authorization("ALLOW", source(namespaces=["shop"])), "up"),
+        (authorization("ALLOW", source(namespaces=["shpo"])), "?"),
+        (authorization("ALLOW", operation(paths=["/healthz"])), "?"),
+        (authorization("ALLOW", {"when": [{"key": "request.headers[x]", "values": ["y"]}]}), "?"),
+    ],
+)
+def test_a_policy_that_may_reject_every_client_makes_the_service_unknown(known, policy, expected):
+    assert status(row(*web(), *known, policy)) == expected
+
+
+def test_a_policy_does_not_apply_to_pods_outside_the_mesh():
+    assert status(row(*web(), namespace(), within("istio-system", authorization("DENY", {})))) == "up"
+
+
+@pytest.mark.parametrize(
+    ("policy", "expected"),
+    [
+        (authorization("ALLOW", source(principals=["cluster.local/ns/shop/sa/front"]), **OF_WEB), "up"),
+        (authorization("ALLOW", source(serviceAccounts=["shop/front"]), **OF_WEB), "up"),
+        (authorization("ALLOW", source(principals=["cluster.local/ns/shop/sa/default"]), **OF_WEB), "?"),
+        (authorization("DENY", source(principals=["corp.example/ns/shop/sa/front"]), **OF_WEB), "?"),
+        (authorization("DENY", source(notNamespaces=["shop"]), **OF_WEB), "up"),
+    ],
+)
+def test_a_caller_that_may_be_rejected_is_unknown(policy, expected):
+    assert status(row(*web(), *caller(), MESHED, policy, name="front")) == expected
+
+
+@pytest.mark.parametrize(("inject", "expected"), [("true", "up"), ("false", "?")])
+def test_a_caller_outside_the_mesh_may_not_reach_pods_that_demand_mutual_tls(inject, expected):
+    strict = shop_object("PeerAuthentication", "all", ISTIO, spec={"mtls": {"mode": "STRICT"}})
+    front = caller(annotations={"sidecar.istio.io/inject": inject})
+    assert status(row(*web(), *front, MESHED, strict, name="front")) == expected
+
+
+@pytest.mark.parametrize(("target", "expected"), [("edge", "?"), ("other", "up")])
+def test_a_policy_of_a_gateway_applies_to_its_routes(target, expected):
+    edge = gateway(HTTP | {"allowedRoutes": {"namespaces": {"from": "All"}}}, namespace="edge", of_class="istio")
+    policy = within("edge", authorization("DENY", {}, targetRefs=[{"kind": "Gateway", "name": target}]))
+    assert status(row(*web(), edge, route(namespace="edge"), policy)) == expected
+
+
+@pytest.mark.parametrize(
+    ("policy", "expected"),
+    [
+        (shop_object("Server", "web", "policy.linkerd.io/v1beta3"), "?"),
+        (within("other", shop_object("Server", "web", "policy.linkerd.io/v1beta3")), "up"),
+        (namespace(annotations={"config.linkerd.io/default-inbound-policy": "deny"}), "?"),
+        (within("kuma-system", shop_object("MeshTrafficPermission", "all", "kuma.io/v1alpha1")), "?"),
+        (shop_object("ServiceIntentions", "web", "consul.hashicorp.com/v1alpha1"), "?"),
+    ],
+)
+def test_a_policy_of_another_mesh_makes_the_services_in_its_reach_unknown(policy, expected):
+    assert status(row(*web(), policy)) == expected
