@@ -294,7 +294,7 @@ def test_no_verdict_depends_on_the_layout_or_on_files_outside_the_environments(
         assert in_place[:2] == ((Verdict.FAIL, 1) if is_worse else (Verdict.UNKNOWN if has_gap else Verdict.PASS, 0))
         shutil.rmtree("old")
         lay_out(place, new, after, has_gap=has_gap)
-        write(Path(), strays)
+        write(Path(), strays | {"debt.yaml": Path("debt.yaml").read_text().replace("old/main.tf", f"{place}/main.tf")})
         assert verdicts() == in_place
 
 

@@ -84,10 +84,9 @@ def test_outage_over_the_limit_fails_with_the_measured_duration(api: FakeApi, se
 
 
 def test_reason_says_when_the_outage_limit_is_the_default(api: FakeApi, settings: Settings, tmp_path: Path) -> None:
-    """A budget for `application` has no effect, because the target is called `app`."""
-    policy = tmp_path / "misnamed.yaml"
+    policy = tmp_path / "policy.yaml"
     policy.write_text(
-        "recovery_budget_s: 0.3\nbudgets: {F-01: {application: 60}}\ndisruption: {contexts: ['*'], namespaces: ['*']}"
+        "recovery_budget_s: 0.3\nbudgets: {F-01: {dns: 60}}\ndisruption: {contexts: ['*'], namespaces: ['*']}"
     )
     api.app_outage_s = 1.0
     result = runner.run("pod-kill", msgspec.structs.replace(settings, profile="", policy=str(policy)))
