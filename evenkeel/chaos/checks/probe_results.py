@@ -14,6 +14,7 @@ from evenkeel.chaos.clients.outages import (
     MAX_IGNORED_GAP_S,
     NO_ACCESS_REASONS,
     SUCCESS_THRESHOLD,
+    THROTTLED_REASON,
     Interval,
     Outage,
     compute_outage,
@@ -22,7 +23,7 @@ from evenkeel.chaos.clients.outages import (
 )
 from evenkeel.chaos.clients.prober import config
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, REFERENCE
-from evenkeel.chaos.clients.prober.sample import ProbeRecording, Sample, conclusive
+from evenkeel.chaos.clients.prober.sample import RATE_ADVICE, ProbeRecording, Sample, conclusive
 from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.history.latency import latency_quantiles, timeline
 from evenkeel.chaos.history.poll_history import NEVER
@@ -121,7 +122,7 @@ def evaluate_outage(
 
     `stops` says that the fault is meant to stop what the probe calls. `cut_short` says that the outage was not seen to
     end by itself, which turns a pass against a limit into unknown. A long gap in which the prober was denied access
-    makes any result but a failure unknown.
+    makes any result but a failure unknown, and so does any gap that the application's rate limit has caused.
     """
     limit_s, setting = limit
     verdict = _verdict(measured, limit_s, stops=stops)
@@ -137,6 +138,10 @@ def evaluate_outage(
     if denied and verdict != FAIL:
         verdict = UNKNOWN
         reason = f"not measured: {denied[0].reason} for {denied[0].length:.1f} s"
+    throttled_s = sum(hole.length for hole in measured.holes if hole.reason == THROTTLED_REASON)
+    if throttled_s and verdict != FAIL and not target.kind.startswith("api-"):
+        verdict = UNKNOWN
+        reason = f"not measured: {THROTTLED_REASON} for {throttled_s:.1f} s; {RATE_ADVICE}"
     return replace(
         measured.as_target(target.name, target.kind, timestamp),
         application=target.application,

@@ -9,10 +9,10 @@ as none succeeded. A client that waits for each response makes no calls while on
 failing. A prober keeps to its schedule, so its bounds are within one interval of the truth.
 
 A *hole* is a gap in the measurement: probes were due, but none was conclusive. They were not sent or not recorded, a
-cache responded, the prober was stalled while it waited for the response, or the reference target, which no fault
-affects, failed too. The target may have been down during a hole, so the hole and the failed probes next to it widen the
-error bar, and the longest outage has a lower and an upper bound. Gaps up to `MAX_IGNORED_GAP_S` are ignored: the
-target is assumed to have been as it was on both sides.
+cache responded, a rate limit refused them, the prober was stalled while it waited for the response, or the reference
+target, which no fault affects, failed too. The target may have been down during a hole, so the hole and the failed
+probes next to it widen the error bar, and the longest outage has a lower and an upper bound. Gaps up to
+`MAX_IGNORED_GAP_S` are ignored: the target is assumed to have been as it was on both sides.
 """
 
 from __future__ import annotations
@@ -38,6 +38,7 @@ MAJORITY_FAILED_FRACTION = 0.5
 
 NOT_SENT_REASON = ERRORS[ProbeOutcome.SKIPPED]
 NO_ACCESS_REASONS = (ERRORS[ProbeOutcome.UNAUTHORIZED], ERRORS[ProbeOutcome.NO_PROXY])
+THROTTLED_REASON = ERRORS[ProbeOutcome.THROTTLED]
 REFERENCE_FAILED = "the reference target failed too"
 
 

@@ -15,7 +15,8 @@ from urllib.parse import urlsplit
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Invariant, Omission, Stage, Subject, Untested
 from evenkeel.base.result.probe_summary import bare_reason
-from evenkeel.chaos.clients.outages import compute_outage
+from evenkeel.chaos.clients.outages import THROTTLED_REASON, compute_outage
+from evenkeel.chaos.clients.prober.sample import RATE_ADVICE
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import Call, CallHistory
@@ -70,7 +71,8 @@ def omission(
         return Untested(subject, Omission.NOT_MEASURED if is_missed else Omission.UNSUPPORTED, UNUSED)
 
     # Collect the reasons why the measurement is incomplete.
-    reasons = [bare_reason(result)] if result.verdict not in (PASS, FAIL) else []
+    reasons = [describe_throttling(requests) for requests in relevant if requests.was_throttled_since(trial.injected)]
+    reasons += [bare_reason(result)] if result.verdict not in (PASS, FAIL) else []
     reasons += [
         f"requests to {service or 'the application'} failed before the fault"
         for service in sorted(trial.unsteady)
@@ -116,6 +118,11 @@ def omission(
     is_seen = any(requests.is_real for requests in relevant) or (_stops_pods(subject) and bool(relevant))
     has_own_probes = any(target.kind == "app" for target in result.targets) and trial.fault.hits_nodes
     return None if is_seen or has_own_probes else Untested(subject, Omission.UNSUPPORTED, UNSEEN)
+
+
+def describe_throttling(requests: Requests) -> str:
+    """Say that a rate limit has kept a client from measuring, and what to do."""
+    return f"{requests.name} was {THROTTLED_REASON}; {RATE_ADVICE}"
 
 
 def _stops_pods(subject: Subject) -> bool:
@@ -196,7 +203,10 @@ def may_show_more_alone(application: Application, trial: Trial, subject: Subject
     requests or jobs to the subject's service, so that the service made no calls.
     """
     is_shared = len(trial.fault.targets) > 1
-    return is_shared and (bool(_with_gaps(application, trial, subject)) or _is_idle(application, trial, subject))
+    gaps = _with_gaps(application, trial, subject)
+    if any(requests.was_throttled_since(trial.injected) for requests in gaps):
+        return False  # another fault would meet the same rate limit
+    return is_shared and (bool(gaps) or _is_idle(application, trial, subject))
 
 
 def _is_idle(application: Application, trial: Trial, subject: Subject) -> bool:

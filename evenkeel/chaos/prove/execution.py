@@ -37,7 +37,7 @@ from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.network import dns_failure, edge_filters
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.chaos.prove import control_group, durations, experiments, services
+from evenkeel.chaos.prove import control_group, coverage, durations, experiments, services
 from evenkeel.chaos.prove.durations import FINAL_REFUSAL_S, LONG_BASELINE_S, RESPOND_WITHIN_S, WATCH_S
 from evenkeel.chaos.prove.eviction_wait import EvictionWait
 from evenkeel.chaos.prove.evidence import OutputReader
@@ -55,14 +55,15 @@ BASELINE_TIMEOUT_S = 20.0
 POLL_S = 0.2
 PAUSE_POLL_S = 0.5
 NOT_BACK = "the prerequisite was not Ready again after its restart; run with --keep, and read its logs"
+STILL_FAILING = "its requests were still failing, so nothing would have measured a fault"
 UNFINISHED = "the rollout did not finish in time; see why its new pods are not Ready"
 
 
 class UnmeasuredError(Exception):
     """A fault was not injected, because the clients of these subjects have stopped working."""
 
-    def __init__(self, subjects: Sequence[Subject]) -> None:
-        super().__init__("its requests were still failing, so nothing would have measured a fault")
+    def __init__(self, subjects: Sequence[Subject], reason: str = STILL_FAILING) -> None:
+        super().__init__(reason)
         self.subjects = subjects
 
 
@@ -144,6 +145,7 @@ class Executor:
             if fault.scenario is None:
                 stack.enter_context(traffic.with_locust())
             steady = self._baseline(application, long=long_baseline)
+            self._require_no_throttling(application, fault)
             self._require_journeys(application, fault, steady)
             if application.clients and not experiments.needs_own_probes(fault, settings):
                 self._require_clients(application, application.clients, fault, steady)
@@ -216,6 +218,15 @@ class Executor:
             trial, injected=trial.ended, ended=time.monotonic(), requests=requests, pods=self.traffic.pods()
         )
         return [failed.name for failed in control_group.failed_members(since, application)]
+
+    def _require_no_throttling(self, application: Application, fault: PlannedFault) -> None:
+        """Raise `UnmeasuredError` if a rate limit holds back a probe that reaches one of the fault's services."""
+        for requests in (requests for requests in self.traffic.requests() if requests.is_throttled):
+            reached = [
+                subject for subject in fault.subjects if requests.service in application.callers_of(subject.service)
+            ]
+            if reached:
+                raise UnmeasuredError(reached, coverage.describe_throttling(requests))
 
     def _require_journeys(self, application: Application, fault: PlannedFault, steady: set[str]) -> None:
         """Raise `UnmeasuredError` if a journey that may need one of the fault's services is not working.

@@ -27,7 +27,7 @@ from evenkeel.chaos.faults.replacements import REPLICAS_RESTORED_EVENT
 from evenkeel.chaos.faults.restarts import RESTART_OBJECTIVE
 from evenkeel.chaos.history.calls import CallHistory
 from evenkeel.chaos.history.fault_times import Clock
-from evenkeel.chaos.prove import durations
+from evenkeel.chaos.prove import coverage, durations
 from evenkeel.chaos.prove.limits import journey_limit_s
 from evenkeel.chaos.prove.model import Application, PlannedFault
 from evenkeel.chaos.prove.trial import CLIENT_STEADY_S, Sighting, Trial
@@ -195,6 +195,8 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
             requests.name, calls, period, until, limit_s=inf if limit_s is None else limit_s, timeout_s=inf
         )
         target = structs.replace(target, budget_s=limit_s)
+        if requests.was_throttled_since(trial.injected) and target.verdict is not Verdict.FAIL:
+            target = structs.replace(target, verdict=Verdict.UNKNOWN, reason=coverage.describe_throttling(requests))
         if requests.target is not None:
             fields = {field: getattr(requests.target, field) for field in ("application", "probe")}
             fields |= {"functional": requests.is_real, "by_default": not requests.target.functional}

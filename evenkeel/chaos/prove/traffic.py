@@ -300,7 +300,13 @@ class PlanTraffic:
         """Return every client with its calls so far: the probes, the journeys and the locustfile's requests."""
         probes = self._sender.series() if self._sender else ()
         found = [
-            Requests(series.target.name, series.history, self._rows.get(series.target.service, ""), series.target)
+            Requests(
+                series.target.name,
+                series.history,
+                self._rows.get(series.target.service, ""),
+                series.target,
+                throttled=[sample.scheduled for sample in series.throttled],
+            )
             for series in probes
         ]
         found += [

@@ -46,6 +46,7 @@ class Requests:
     target: Target | None = None  # the probe's configuration; None for a journey or a locustfile
     journey: str = ""  # PATH::NAME
     entries: frozenset[str] = frozenset()  # the services to which a journey connects; empty if that is not known
+    throttled: Sequence[float] = ()  # when a probe was refused with status 429, or held back after that
 
     @property
     def is_users(self) -> bool:
@@ -76,6 +77,15 @@ class Requests:
         """Return whether each call opens a new connection to this Service, named NAMESPACE/NAME."""
         return self.is_stateless and self.target is not None and self.target.service == service
 
+    def was_throttled_since(self, start: float) -> bool:
+        """Return whether a rate limit has kept the client from measuring at any time after `start`."""
+        return bool(self.throttled) and self.throttled[-1] >= start
+
+    @property
+    def is_throttled(self) -> bool:
+        """Whether a rate limit keeps the client from measuring now."""
+        return self.was_throttled_since(self.history.end - CLIENT_STEADY_S)
+
     def started_between(self, start: float, end: float) -> list[Call]:
         """Return the calls that began in that period."""
         return [call for call in self.history.calls if start <= call.start <= end]
@@ -84,7 +94,8 @@ class Requests:
         """Return the client as it looked at the monotonic time `end`, with the unfinished calls as in flight."""
         calls = [call for call in self.history.calls if call.end <= end]
         in_flight = [call.start for call in self.history.calls if call.start <= end < call.end]
-        return replace(self, history=structs.replace(self.history, calls=calls, end=end, in_flight=in_flight))
+        history = structs.replace(self.history, calls=calls, end=end, in_flight=in_flight)
+        return replace(self, history=history, throttled=[at for at in self.throttled if at <= end])
 
     def _latest(self, seconds: float) -> list[Call]:
         """Return the calls that ended in the last `seconds`, or the last `MIN_CALLS` calls if those are more."""
@@ -123,6 +134,8 @@ class Requests:
     @property
     def is_failing(self) -> bool:
         """Whether several of the latest calls have failed, and no steady period has followed."""
+        if self.is_throttled:  # its latest calls are out of date
+            return False
         return (
             not self._has_just_succeeded and sum(not call.ok for call in self._latest(2 * CLIENT_STEADY_S)) >= MIN_CALLS
         )

@@ -11,6 +11,7 @@ from urllib.parse import unquote, urlsplit
 import h11
 
 from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.sample import Content
 from evenkeel.chaos.clients.prober.transport import Address, Connection, ProtocolError, Response
 
 USER_AGENT = "evenkeel-prober"
@@ -25,6 +26,14 @@ CACHE_HIT_HEADER_PATTERN = re.compile(
 A positive `Age` is defined by RFC 9111 (proxies also send `Age: 0` with what they have just fetched), and
 `Cache-Status: …; hit` by RFC 9211. The other headers are older conventions.
 """
+_JSON_START = re.compile(rb"[^!-~]*[{\[]")  # after white space or a byte order mark
+
+
+def content_of(body: bytes) -> Content:
+    """Return the kind of a body. Content-Type is no help, because many frameworks call any text HTML."""
+    if _JSON_START.match(body):
+        return Content.JSON
+    return Content.MARKUP if b"<" in body else Content.TEXT
 
 
 def basic_auth(user: str, password: str) -> str:
@@ -110,8 +119,13 @@ class HttpConnection(Connection):
             parser.start_next_cycle()
             self._reusable = True
         lines = b"".join(b"\r\n%s: %s" % header for header in response.headers.raw_items())
+        body, retry_after = bytes(content), dict(response.headers).get(b"retry-after", b"")
         return Response(
-            response.status_code, bytes(content), cached=CACHE_HIT_HEADER_PATTERN.search(lines.lower()) is not None
+            response.status_code,
+            body,
+            cached=CACHE_HIT_HEADER_PATTERN.search(lines.lower()) is not None,
+            content=content_of(body),
+            retry_after_s=float(retry_after) if retry_after.isdigit() else 0.0,
         )
 
     async def _next_event(self) -> object:

@@ -41,6 +41,7 @@ class ProbeOutcome(IntEnum):
     CONTENT = 11  # the response lacks the expected text
     TOO_LARGE = 12  # the response is larger than the prober reads
     NOT_SERVING = 13  # a gRPC health check returned an error, or another status than SERVING
+    THROTTLED = 249  # status 429, or not sent in the pause after it
     UNAUTHORIZED = 250  # the API server rejected the cluster credentials, as it does once they have expired
     NO_PROXY = 251  # the proxy before the API server could not be used
     UNSEEN = 252  # the prober was stalled at the timeout, so the response may or may not have been in time
@@ -51,7 +52,16 @@ class ProbeOutcome(IntEnum):
     @property
     def conclusive(self) -> bool:
         """Return whether the outcome is a success or failure of the target, rather than a gap in the measurement."""
-        return self < ProbeOutcome.UNAUTHORIZED
+        return self < ProbeOutcome.THROTTLED
+
+
+class Content(IntEnum):
+    """What the body of an HTTP response was."""
+
+    TEXT = 0  # anything else, or nothing
+    JSON = 1
+    MARKUP = 2
+    CACHED = 3  # whatever a cache had stored
 
 
 ERRORS = {
@@ -67,6 +77,7 @@ ERRORS = {
     ProbeOutcome.CONTENT: "response without the expected text",
     ProbeOutcome.TOO_LARGE: "response too large",
     ProbeOutcome.NOT_SERVING: "gRPC health check did not return SERVING",
+    ProbeOutcome.THROTTLED: "rate-limited (status 429)",
     ProbeOutcome.UNAUTHORIZED: "the cluster credentials were expired or rejected (401)",
     ProbeOutcome.NO_PROXY: "the proxy could not be used",
     ProbeOutcome.UNSEEN: "the prober did not run",
@@ -74,6 +85,7 @@ ERRORS = {
     ProbeOutcome.SKIPPED: "no probe was sent",
     ProbeOutcome.ABANDONED: "the prober was stopped before the responses arrived",
 }
+RATE_ADVICE = "lower the `rate` of the probe, or exempt it from the rate limit"
 
 
 class Sample(Call, frozen=True, array_like=True, kw_only=True):
@@ -86,6 +98,7 @@ class Sample(Call, frozen=True, array_like=True, kw_only=True):
     scheduled: float
     outcome: ProbeOutcome
     status: int
+    content: Content = Content.TEXT
 
     @property
     def due(self) -> float:
@@ -93,16 +106,39 @@ class Sample(Call, frozen=True, array_like=True, kw_only=True):
 
     @classmethod
     def of(
-        cls, name: str, seq: int, due: float, start: float, end: float, outcome: ProbeOutcome, status: int = 0
+        cls,
+        name: str,
+        seq: int,
+        due: float,
+        start: float,
+        end: float,
+        outcome: ProbeOutcome,
+        status: int = 0,
+        content: Content = Content.TEXT,
     ) -> Sample:
         """Return the sample of a probe that was sent at `start` and had its outcome at `end`."""
         error = ERRORS.get(outcome, f"status {status}")
-        return cls(name, start, round(end - start, 6), error, seq=seq, scheduled=due, outcome=outcome, status=status)
+        return cls(
+            name,
+            start,
+            round(end - start, 6),
+            error,
+            seq=seq,
+            scheduled=due,
+            outcome=outcome,
+            status=status,
+            content=content,
+        )
 
 
 def conclusive(samples: Iterable[Sample]) -> list[Sample]:
     """Return the samples that show a success or a failure of their target."""
     return [sample for sample in samples if sample.outcome.conclusive]
+
+
+def throttled(samples: Iterable[Sample]) -> list[Sample]:
+    """Return the samples that a rate limit has refused, or that were not sent because of it."""
+    return [sample for sample in samples if sample.outcome is ProbeOutcome.THROTTLED]
 
 
 class Header(msgspec.Struct, frozen=True, kw_only=True):

@@ -10,13 +10,20 @@ import asyncio
 import itertools
 import time
 from collections.abc import Callable
+from http import HTTPStatus
+from math import inf
 
 from evenkeel.chaos.clients.prober import api, grpc, http, transport
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
+from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome, Sample
 from evenkeel.kube.connection.endpoint import Endpoint
 
 TIMER_TOLERANCE_S = 0.0005  # the loop's timers have a resolution of 1 ms, so waking this early counts as on time
+# The pause after status 429, as in prober.c. It doubles each time, until the target has gone `CALM_S` without one.
+FIRST_PAUSE_S = 1.0
+MAX_PAUSE_S = 32.0
+CALM_S = 60.0
+MAX_RETRY_AFTER_S = 3600.0
 CONNECTION_TYPES: dict[str, type[transport.Connection]] = {
     "http": http.HttpConnection,
     "grpc": grpc.GrpcConnection,
@@ -55,6 +62,8 @@ class ProbeScheduler:
         self._idle: list[transport.Connection] = []
         self._in_flight: set[asyncio.Task[None]] = set()
         self._endpoint: Endpoint | None = None
+        self._pause_s = 0.0
+        self._paused_until = -inf
 
     def set_endpoint(self, endpoint: Endpoint | None) -> None:
         """Send further probes with the endpoint's credentials, if the target is on the API server."""
@@ -69,7 +78,8 @@ class ProbeScheduler:
     async def run(self, first_due: float) -> None:
         """Send probes until cancelled. The first is due at `first_due` on the monotonic clock.
 
-        A probe that is late by more than one interval is not sent, and is recorded as skipped.
+        A probe that is late by more than one interval is not sent, and is recorded as skipped. None is sent in the
+        pause after status 429.
         """
         for seq in itertools.count():
             due = first_due + seq * self._target.interval_s
@@ -79,6 +89,9 @@ class ProbeScheduler:
                 now = time.monotonic()
             if now - due > self._target.interval_s:
                 self._record(Sample.of(self._target.name, seq, due, now, now, ProbeOutcome.SKIPPED))
+                continue
+            if now < self._paused_until:
+                self._record(Sample.of(self._target.name, seq, due, now, now, ProbeOutcome.THROTTLED))
                 continue
             probe = asyncio.create_task(self._probe(seq, due))
             self._in_flight.add(probe)
@@ -97,24 +110,33 @@ class ProbeScheduler:
         """Send one probe, and record its outcome. Keep its connection for reuse if the target allows that."""
         started = time.monotonic()
         connection = None
-        status = 0
+        status, content = 0, Content.TEXT
         tls = self._target.tls
         try:
             async with asyncio.timeout(self._target.timeout_s):
                 connection = await self._connection()
                 response = await connection.request(self._target, self._address, self._body(seq))
-            status = response.status
+            status, content = response.status, response.content
             outcome = self._classify(response, started)
+            if outcome is ProbeOutcome.THROTTLED:
+                self._back_off(response.retry_after_s)
         except asyncio.CancelledError:
             outcome = ProbeOutcome.ABANDONED
         except Exception as error:
             outcome = transport.classify_error(error)
-        self._record(Sample.of(self._target.name, seq, due, started, time.monotonic(), outcome, status))
+        self._record(Sample.of(self._target.name, seq, due, started, time.monotonic(), outcome, status, content))
         if connection is not None:
             if self._target.reuse and connection.usable and self._target.tls == tls:
                 self._idle.append(connection)
             else:
                 connection.drop()
+
+    def _back_off(self, retry_after_s: float) -> None:
+        now = time.monotonic()
+        if now >= self._paused_until:  # otherwise the request was in flight when the pause began
+            has_calmed = now - self._paused_until > CALM_S
+            self._pause_s = FIRST_PAUSE_S if has_calmed else min(2 * self._pause_s, MAX_PAUSE_S)
+            self._paused_until = now + max(self._pause_s, min(retry_after_s, MAX_RETRY_AFTER_S))
 
     async def _connection(self) -> transport.Connection:
         """Return an idle connection that is still usable, or else open a new one."""
@@ -140,7 +162,7 @@ class ProbeScheduler:
         if response.cached:
             return ProbeOutcome.CACHED
         if not low <= response.status <= high:
-            return ProbeOutcome.STATUS
+            return ProbeOutcome.THROTTLED if response.status == HTTPStatus.TOO_MANY_REQUESTS else ProbeOutcome.STATUS
         if not response.serving:
             return ProbeOutcome.NOT_SERVING
         if time.monotonic() - started > self._target.timeout_s:

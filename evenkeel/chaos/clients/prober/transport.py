@@ -14,7 +14,7 @@ import msgspec
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
+from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome
 from evenkeel.kube.connection.proxy import ProxyError
 from evenkeel.kube.tls import Tls
 
@@ -105,6 +105,8 @@ class Response(msgspec.Struct, frozen=True):
     body: bytes = b""
     cached: bool = False  # its headers indicate a cache hit
     serving: bool = True  # False: a gRPC health check returned anything but SERVING
+    content: Content = Content.TEXT
+    retry_after_s: float = 0.0
 
 
 class Connection(ABC):

@@ -10,6 +10,7 @@ from urllib.parse import quote, unquote
 import msgspec
 
 from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.prober.http import custom_headers
 from evenkeel.kube.objects.pod import PodTemplate, Probe
 
 CONVENTIONAL_PATHS = ("/healthz", "/livez", "/readyz", "/health")
@@ -53,7 +54,7 @@ def port_number(port: int | str, template: PodTemplate) -> int:
 
 
 def classify_target(target: Target, template: PodTemplate, *, by_user: bool) -> Target:
-    """Return the target with its description for reports (`probe`) and the flag `functional` filled in.
+    """Return the target with its description for reports (`probe`) and the flags on its evidence filled in.
 
     A request is *functional* if the user defined it and it asks for real work: an HTTP request that is not a health
     check, or a TCP request with a body and an expected response.
@@ -67,7 +68,15 @@ def classify_target(target: Target, template: PodTemplate, *, by_user: bool) -> 
         functional = not role
     elif target.protocol == "tcp":
         functional = bool(target.body and target.expect)
-    return msgspec.structs.replace(target, probe=probe, functional=by_user and functional)
+    rules_out_login = target.rules_out_login or bool(target.expect) or (by_user and _has_credentials(target))
+    return msgspec.structs.replace(
+        target, probe=probe, functional=by_user and functional, rules_out_login=rules_out_login
+    )
+
+
+def _has_credentials(target: Target) -> bool:
+    names = {name.lower() for name in custom_headers(target)}
+    return bool(names & {"authorization", "cookie"} or target.tls.cert_file)
 
 
 def _role(path: str, template: PodTemplate) -> str:

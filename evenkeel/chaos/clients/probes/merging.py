@@ -21,7 +21,7 @@ from evenkeel.chaos.clients.outages import (
     merge_intervals,
 )
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeRecording, Sample
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample
 
 MARGIN_S = 5.0  # how long before and after a sign of trouble a pod's failures may be its own
 # The pod with the most failures is chosen once for each period of this length. Choosing the worst result for each
@@ -102,12 +102,17 @@ class Merger:
                 for (witness, recording), own_stalls in zip(recordings, stalls, strict=True)
                 for sample in recording.samples[target.name]
                 if (slot := round((sample.scheduled - self._zero) / target.interval_s)) in slots
-                and not inconclusive_reason(sample, own_stalls)
+                and (_is_throttled(sample) or not inconclusive_reason(sample, own_stalls))
             ]
             succeeded = {slot for _, slot, sample in in_slots if sample.ok}
+            measured = {slot for _, slot, sample in in_slots if not _is_throttled(sample)}
             periods: dict[float, dict[Witness, dict[int, Sample]]] = defaultdict(lambda: defaultdict(dict))
             for witness, slot, sample in in_slots:
-                if witness.counts(target, sample, any_succeeded=slot in succeeded):
+                if _is_throttled(sample):  # it only says why the slot has no result
+                    is_used = slot not in measured
+                else:
+                    is_used = witness.counts(target, sample, any_succeeded=slot in succeeded)
+                if is_used:
                     period = (slot - slots.start) * target.interval_s // PERIOD_S
                     periods[period][witness][slot] = sample
             for _, by_witness in sorted(periods.items()):
@@ -125,4 +130,8 @@ class Merger:
 
 
 def _failures(samples: dict[int, Sample]) -> int:
-    return sum(not sample.ok for sample in samples.values())
+    return sum(not (sample.ok or _is_throttled(sample)) for sample in samples.values())
+
+
+def _is_throttled(sample: Sample) -> bool:
+    return sample.outcome is ProbeOutcome.THROTTLED

@@ -3,19 +3,19 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from http import HTTPStatus
 from typing import Any, NamedTuple
 
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Sample
+from evenkeel.chaos.clients.prober.sample import RATE_ADVICE, Content, ProbeOutcome, Sample
 from evenkeel.chaos.history.calls import Call
 
 ROUTES = ("service", "headless")
 """The values of `inside` in the policy with which probe pods reach any Service."""
-LOGIN_PAGE = " (a login or fallback page)"  # ends the description of a probe
 EXAMPLE_PATH = "/YOUR/PATH"
+EXAMPLE_TEXT = "TEXT THAT A LOGIN PAGE LACKS"
 _ASKS_FOR_LOGIN = {HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN, HTTPStatus.FOUND, HTTPStatus.SEE_OTHER}
 _FROM_A_PROXY = {HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE, HTTPStatus.GATEWAY_TIMEOUT}
 _WRONG_HOST = {HTTPStatus.BAD_REQUEST, HTTPStatus.MISDIRECTED_REQUEST}
@@ -42,10 +42,38 @@ class Sent(NamedTuple):
         """Whether the application did real work for it.
 
         A connect or a health check does not count. Neither does a status other than 2xx, even if the policy expects
-        it, because a proxy or a login filter sends that while the application is broken.
+        it, because a proxy or a login filter sends that while the application is broken. Nor does a response
+        from a cache, or one that could be a login page.
         """
         statuses = [_status(call) for call in self.calls if call.ok]
-        return self.target.is_real and bool(statuses) and max(statuses) < HTTPStatus.MULTIPLE_CHOICES
+        has_only_2xx = bool(statuses) and max(statuses) < HTTPStatus.MULTIPLE_CHOICES
+        return self.target.is_real and has_only_2xx and not (self.is_cached or self.may_be_login)
+
+    @property
+    def is_cached(self) -> bool:
+        """Whether a cache has answered any of the successful calls."""
+        return any(sample.content is Content.CACHED for sample in self._successes)
+
+    @property
+    def may_be_login(self) -> bool:
+        """Whether a successful response could be what a stranger gets instead of the application's work.
+
+        That is any markup, such as a form or the shell of a single-page application. JSON is too, unless the user has
+        chosen the request. Only credentials or an expected text rule this out.
+        """
+        if self.target.rules_out_login or not self.target.is_real:
+            return False
+        doubted = (Content.MARKUP,) if self.target.functional else (Content.MARKUP, Content.JSON)
+        return any(sample.status == HTTPStatus.OK and sample.content in doubted for sample in self._successes)
+
+    @property
+    def is_throttled(self) -> bool:
+        """Whether a rate limit has refused any call."""
+        return any(isinstance(call, Sample) and call.outcome is ProbeOutcome.THROTTLED for call in self.calls)
+
+    @property
+    def _successes(self) -> Iterator[Sample]:
+        return (call for call in self.calls if isinstance(call, Sample) and call.ok)
 
 
 def can_measure(sent: Sequence[Sent], *, accepted: bool) -> bool:
@@ -87,7 +115,20 @@ def judge(name: str, sent: Sequence[Sent], routes: Collection[str] = ROUTES) -> 
 
 def describe(sent: Sequence[Sent]) -> str:
     """Return each request with its most frequent response, such as "GET /: status 400"."""
-    return "; ".join(dict.fromkeys(f"{request.target.probe}: {_response(request.calls)}" for request in sent))
+    return "; ".join(
+        dict.fromkeys(f"{request.target.probe}: {_response(request.calls)}{_doubt(request)}" for request in sent)
+    )
+
+
+def _doubt(request: Sent) -> str:
+    """Return the end of a sentence that says why the responses prove nothing, and what to do. It may be empty."""
+    if request.may_be_login:
+        is_option = request.target.outside and not request.target.from_profile
+        remedy = "pass --app-expect" if is_option else "give it `expect_text` or credentials"
+        return f", which could be a login page ({remedy})"
+    if request.is_cached:
+        return ", from a cache (choose a request that is not cached)"
+    return f" ({RATE_ADVICE})" if request.is_throttled and not request.has_succeeded else ""
 
 
 def _status(call: Call) -> int:
@@ -104,12 +145,13 @@ def _suggested_policy(request: Sent) -> dict[str, Any]:
     # `example` is the request that was sent, written as an entry of the policy's `probes`.
     probe = dict(request.target.example)
     statuses = {_status(call) for call in request.calls} - {0}
-    wants_login = statuses & _ASKS_FOR_LOGIN or request.target.probe.endswith(LOGIN_PAGE)
     if request.target.protocol == "http" and not statuses:  # no other request from a probe pod would get through
         probe = {"url": f"https://YOUR-INGRESS{EXAMPLE_PATH}"}
     elif statuses & _WRONG_HOST:
         probe["headers"] = {**probe.get("headers", {}), "Host": "YOUR-HOST"}
-    elif wants_login and "service_proxy" not in probe:  # the API server forwards no credentials
+    elif request.may_be_login:
+        probe["expect_text"] = EXAMPLE_TEXT
+    elif statuses & _ASKS_FOR_LOGIN and "service_proxy" not in probe:  # the API server forwards no credentials
         probe["bearer_token"] = {"env": "YOUR_TOKEN"}
     elif statuses and "path" in probe:
         probe["path"] = EXAMPLE_PATH

@@ -15,7 +15,6 @@ import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from http import HTTPStatus
-from itertools import chain
 from math import inf
 from urllib.parse import urlsplit
 
@@ -30,11 +29,11 @@ from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import ON_PORT, Config, Target
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample, conclusive
+from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome, ProbeRecording, Sample, conclusive, throttled
 from evenkeel.chaos.clients.probes import placements, routes, startup, user_probes
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.probe_pods import LIFETIME_S, ProbePods
-from evenkeel.chaos.clients.probes.served import LOGIN_PAGE, Sent
+from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -61,6 +60,7 @@ class RequestHistory(Struct, frozen=True):
 
     target: Target
     history: CallHistory
+    throttled: Sequence[Sample] = ()  # these are not among the calls
 
 
 class Choice(Struct, frozen=True):
@@ -161,23 +161,21 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
     failures may be due to a service that is still warming up.
 
     A chosen request accepts only the status classes that it got in the trial, so a later redirect in place of a page is
-    a failure. A request that seems to get a login page is marked, because it only shows that the service is reachable.
-    A request to any other port is dropped if the request to the application's main port failed.
+    a failure. A request to any other port is dropped if the request to the application's main port failed.
 
     Raises:
         ClusterError: A request to the API failed, or no probe pod starts.
     """
     if not guesses:
         return Choice()
-    login_tests = {guess.name: _signs_of_login(guess) for guess in guesses}
-    with sending(context, [*guesses, *chain(*login_tests.values())]) as sender:
+    with sending(context, guesses) as sender:
         until = time.monotonic() + TRIAL_S
         wait_until(lambda: all(series.history.is_complete(until) for series in sender.series()), TRIAL_S + HANG_S + 1)
         trials: dict[str, list[Sample]] = {}
         waiting = {guess.name for guess in guesses}
         for _ in attempts(warm_up_s, POLL_S):
             trials |= {
-                series.target.name: _latest(series.history)
+                series.target.name: _latest(series.history) or list(series.throttled)
                 for series in sender.series()
                 if series.target.name in waiting
             }
@@ -185,39 +183,18 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
             if not waiting:
                 break
             progress.report(f"waiting for {join_truncated(sorted(waiting))} to respond")
-        ever_succeeded = {
-            series.target.name for series in sender.series() if any(call.ok for call in series.history.calls)
-        }
     working, rejected = [], []
     for guess in guesses:
         if (calls := trials[guess.name]) and all(call.ok for call in calls):
             statuses = [call.status // 100 * 100 for call in calls]  # status classes, such as 200 for 204
             timeout_s = min(HANG_S, max(guess.timeout_s, 4 * max(call.duration_s for call in calls)))
             page = replace(guess, good_status=(min(statuses), max(statuses) + 99), timeout_s=timeout_s)
-            is_login = any(test.name in ever_succeeded for test in login_tests[guess.name])
-            if is_login:  # it may store a session for each request
-                page = replace(at_half_rate(page), probe=page.probe + LOGIN_PAGE)
-            working.append(page)
+            may_store_sessions = any(call.content is Content.MARKUP for call in calls)  # as a login page does
+            working.append(at_half_rate(page) if may_store_sessions else page)
         else:
             rejected.append(Sent(guess, [call for call in calls if not call.ok]))
     failing_apps = {target.application for target, _ in rejected if not target.further_port}
     return Choice([page for page in working if not (page.further_port and page.application in failing_apps)], rejected)
-
-
-def _signs_of_login(page: Target) -> list[Target]:
-    """Return two requests that detect whether a home page is only a login or fallback page.
-
-    The first succeeds if the page has a password field. The second succeeds if a path that does not exist also returns
-    HTML, as it does behind a login filter or in a single-page application. Both use `expect`, because the probe pods
-    can search a body but can't return it. The list is empty unless `page` is a real request for "/".
-    """
-    if not page.is_real or not page.url.endswith("/") or page.path != "/":
-        return []
-    page = replace(page, good_status=(200, 299), interval_s=HEALTH_INTERVAL_S)
-    return [
-        replace(page, name=f"{page.name} password", expect='type="password"'),
-        replace(page, name=f"{page.name} any path", url=f"{page.url}evenkeel-no-such-page", expect="<"),
-    ]
 
 
 def first_responses(sender: Sender, warm_up_s: float) -> list[Sent]:
@@ -234,7 +211,7 @@ def first_responses(sender: Sender, warm_up_s: float) -> list[Sent]:
             break
         if has_tried and not any(all(map(_may_be_warming_up, _latest(series.history))) for series in failing):
             break
-    return [Sent(series.target, series.history.calls) for series in sent]
+    return [Sent(series.target, [*series.history.calls, *series.throttled]) for series in sent]
 
 
 def _latest(history: CallHistory) -> list[Sample]:
@@ -249,7 +226,7 @@ def _may_be_warming_up(call: Sample) -> bool:
     A Ready pod may not serve requests yet. A 4xx status or a response in another protocol won't change with waiting.
     """
     is_rejected = HTTPStatus.BAD_REQUEST <= call.status < HTTPStatus.INTERNAL_SERVER_ERROR
-    return not (call.ok or is_rejected or call.outcome is ProbeOutcome.PROTOCOL)
+    return not (call.ok or is_rejected or call.outcome in (ProbeOutcome.PROTOCOL, ProbeOutcome.THROTTLED))
 
 
 def at_half_rate(target: Target) -> Target:
@@ -311,7 +288,9 @@ class Sender:
             recordings.append((self._prober.recording(), end))
         by_name = {name: (samples, end) for recording, end in recordings for name, samples in recording.samples.items()}
         return [
-            RequestHistory(target, _history(target, *by_name[target.name], self.started)) for target in self._targets
+            RequestHistory(target, _history(target, samples, end, self.started), throttled(samples))
+            for target in self._targets
+            for samples, end in [by_name[target.name]]
         ]
 
     def forget(self, before: float) -> None:

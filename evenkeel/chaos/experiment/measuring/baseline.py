@@ -13,7 +13,15 @@ from dataclasses import dataclass
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.outages import Interval, last_healthy_interval
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import ProbeRecording, Sample, conclusive
+from evenkeel.chaos.clients.prober.sample import (
+    ERRORS,
+    RATE_ADVICE,
+    ProbeOutcome,
+    ProbeRecording,
+    Sample,
+    conclusive,
+    throttled,
+)
 from evenkeel.chaos.clients.probes import network_policy
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -134,6 +142,8 @@ def _failing(recording: ProbeRecording) -> list[str]:
 
 def _describe_failures(samples: Sequence[Sample]) -> str:
     """Describe how many probes failed and the most frequent reason, or else why probes can't be evaluated."""
+    if refused := throttled(samples):
+        return f"{len(refused)} of {len(samples)} {ERRORS[ProbeOutcome.THROTTLED]}: {RATE_ADVICE}"
     if failed := Counter(sample.error for sample in conclusive(samples) if sample.error):
         return f"{failed.total()} of {len(samples)} failed, most of them: {failed.most_common(1)[0][0]}"
     unevaluable = Counter(sample.error for sample in samples if not sample.outcome.conclusive)

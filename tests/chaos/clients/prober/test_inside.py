@@ -191,7 +191,7 @@ def test_c_constants_match_the_python_constants() -> None:
 
 
 def test_log_with_another_key_is_rejected() -> None:
-    text = f"{inside.FORMAT} 9999\n0 100000 0,0,0,200,50000,50100,50200\n"
+    text = f"{inside.FORMAT} 9999\n0 100000 0,0,0,200,50000,50100,50200,0\n"
     with pytest.raises(inside.LogError, match="don't carry the key"):
         inside.parse_log(text, KEY, [http(80)])
 
@@ -202,10 +202,10 @@ def test_startup_error_of_the_binary_is_reported() -> None:
 
 
 def test_truncated_log_lines_are_skipped() -> None:
-    complete_line = "7 800000 0,6,0,200,650000,650100,650200"
-    text = f"{complete_line}\n8 900000 0,7,0,2\n9 1000000 0,8,0,200,850000,850100,850200\n10 1100000 0,9,0,200,95"
+    complete_line = "7 800000 0,6,0,200,650000,650100,650200,0"
+    text = f"{complete_line}\n8 900000 0,7,0,2\n9 1000000 0,8,0,200,850000,850100,850200,0\n10 1100000 0,9,0,200,95"
     assert [line.number for line in inside.parse_log(text, KEY, [http(80)])] == [7, 9]
 
 
 def test_a_line_about_an_unknown_target_is_skipped() -> None:
-    assert inside.parse_log("7 800000 1,6,0,200,650000,650100,650200\n", KEY, [http(80)]) == []
+    assert inside.parse_log("7 800000 1,6,0,200,650000,650100,650200,0\n", KEY, [http(80)]) == []

@@ -16,7 +16,7 @@ import msgspec
 from evenkeel.chaos.clients.prober import grpc, http
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import build
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
+from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome, Sample
 from evenkeel.chaos.clients.prober.transport import parse_address
 from evenkeel.kube.artifacts import cache, pypi
 from evenkeel.kube.artifacts.tools import ArtifactError, Progress
@@ -176,5 +176,6 @@ def parse_log(text: str, key: str, targets: Sequence[Target]) -> list[LogLine]:
 
 
 def _parse_sample(probe: str, targets: Sequence[Target]) -> Sample:
-    target, seq, outcome, status, due, sent, ended = map(int, probe.split(","))
-    return Sample.of(targets[target].name, seq, due / 1e6, sent / 1e6, ended / 1e6, ProbeOutcome(outcome), status)
+    target, seq, outcome, status, due, sent, ended, content = map(int, probe.split(","))
+    times = due / 1e6, sent / 1e6, ended / 1e6
+    return Sample.of(targets[target].name, seq, *times, ProbeOutcome(outcome), status, Content(content))

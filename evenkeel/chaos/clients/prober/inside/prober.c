@@ -27,14 +27,16 @@
  * which stays on the node if the API server or this process fails. The first line is "evenkeel-inside/1 KEY". A line
  * follows every 100 ms, even if no probe has finished:
  *
- *     LINE_NUMBER NOW [TARGET,SEQ,OUTCOME,STATUS,DUE,SENT,FINISHED]...
+ *     LINE_NUMBER NOW [TARGET,SEQ,OUTCOME,STATUS,DUE,SENT,FINISHED,CONTENT]...
  *
  * Times are microseconds since the start by CLOCK_BOOTTIME, which can't be set and keeps running during a suspend.
- * Outcomes are those of evenkeel/chaos/clients/prober/sample.py. Probes are sent when they are due, without waiting for earlier ones.
- * A probe that is more than one interval late is not sent, and is logged as SKIPPED.
+ * Outcomes and contents are those of ../sample.py. Probes are sent when they are due, without waiting for earlier ones.
+ * A probe that is more than one interval late is not sent, and is logged as SKIPPED. After status 429 a target pauses as
+ * in ../schedule.py, and the probes that are due meanwhile are logged as THROTTLED.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
@@ -49,7 +51,9 @@
 #include <unistd.h>
 
 enum { OK = 0, REFUSED = 1, RESET = 2, TIMEOUT = 3, UNREACHABLE = 4, NAME = 5, STATUS = 7, PROTOCOL = 8, CLOSED = 9,
-       CONTENT = 11, TOO_LARGE = 12, NOT_SERVING = 13, UNSEEN = 252, SKIPPED = 254, PENDING = -1 };
+       CONTENT = 11, TOO_LARGE = 12, NOT_SERVING = 13, THROTTLED = 249, UNSEEN = 252, SKIPPED = 254, PENDING = -1 };
+enum content { TEXT, JSON, MARKUP, CACHED };
+enum { FIRST_PAUSE_US = 1000000, MAX_PAUSE_US = 32000000, CALM_US = 60000000, MAX_RETRY_AFTER_S = 3600 };
 enum { MIN_INTERVAL_US = 100000, MAX_TIMEOUT_US = 10000000, START_DELAY_US = 50000 };
 enum { MAX_TARGETS = 64, MAX_PROBES = MAX_TARGETS * (MAX_TIMEOUT_US / MIN_INTERVAL_US + 2) };
 enum { FIXED_ARGUMENTS = 5, ARGUMENTS_PER_TARGET = 3 };
@@ -85,7 +89,7 @@ struct target {
 	size_t request_size, expected_size;
 	int interval, timeout, min_status, max_status;
 	uint16_t port;
-	int64_t due;
+	int64_t due, pause, paused_until;
 	uint32_t seq;
 	int reuse;
 	struct slot pool[POOL_SIZE];
@@ -97,7 +101,8 @@ struct target {
 struct probe {
 	enum state state;
 	enum part part;
-	int fd, target, status, chunked;
+	enum content content;
+	int fd, target, status, chunked, has_text;
 	int matched; /* the expected text was in the response */
 	int borrowed; /* the connection came from the pool */
 	int persistent, spent; /* the server keeps connections alive; this one can't take another request anyway */
@@ -105,7 +110,7 @@ struct probe {
 	size_t request_size;
 	struct offer *offer;
 	uint32_t seq;
-	int64_t due, sent;
+	int64_t due, sent, retry_after_s;
 	int64_t remaining; /* bytes of the body, chunk or frame still to be read; -1: until the connection closes */
 	size_t written, received, length, tail_size;
 	char line[128];  /* the first `length` bytes of the current line, or of an HTTP/2 frame */
@@ -150,13 +155,13 @@ static void flush_log(void)
 	}
 }
 
-static void log_probe(int target, uint32_t seq, int outcome, int status, int64_t due, int64_t sent)
+static void log_probe(int target, uint32_t seq, int outcome, int status, int64_t due, int64_t sent, int content)
 {
 	if (sizeof log_line - log_line_size < 128)
 		flush_log();
 	log_line_size += (size_t)snprintf(log_line + log_line_size, sizeof log_line - log_line_size,
-	    " %d,%u,%d,%d,%lld,%lld,%lld", target, seq, outcome, status, (long long)due, (long long)sent,
-	    (long long)now());
+	    " %d,%u,%d,%d,%lld,%lld,%lld,%d", target, seq, outcome, status, (long long)due, (long long)sent,
+	    (long long)now(), content);
 }
 
 static size_t cookie_size(const struct jar *jar, const char *cookie)
@@ -246,15 +251,32 @@ static void release_connection(const struct probe *probe, int complete)
 		close(probe->fd);
 }
 
+static void back_off(struct target *config, int64_t retry_after_s)
+{
+	int64_t at = now(), asked = retry_after_s < 0 ? 0 : retry_after_s;
+	asked = (asked < MAX_RETRY_AFTER_S ? asked : MAX_RETRY_AFTER_S) * 1000000;
+	if (at < config->paused_until)
+		return;
+	if (!config->pause || at - config->paused_until > CALM_US)
+		config->pause = FIRST_PAUSE_US;
+	else if (config->pause < MAX_PAUSE_US)
+		config->pause *= 2;
+	config->paused_until = at + (asked > config->pause ? asked : config->pause);
+}
+
 static void finish_probe(struct probe *probe, int outcome)
 {
 	int complete = outcome == OK || outcome == STATUS || outcome == CONTENT; /* if the target is http */
-	if (complete && targets[probe->target].jar)
+	if (outcome == STATUS && probe->status == 429) {
+		outcome = THROTTLED;
+		back_off(&targets[probe->target], probe->retry_after_s);
+	} else if (complete && targets[probe->target].jar) {
 		update_session(probe, outcome);
+	}
 	/* This process was not running when the timeout expired, so the response may or may not have been in time. */
 	if (outcome == OK && now() - probe->sent > targets[probe->target].timeout)
 		outcome = UNSEEN;
-	log_probe(probe->target, probe->seq, outcome, probe->status, probe->due, probe->sent);
+	log_probe(probe->target, probe->seq, outcome, probe->status, probe->due, probe->sent, probe->content);
 	release_connection(probe, complete);
 	free(probe->request);
 	free(probe->offer);
@@ -406,8 +428,8 @@ static void start_probe(int target, int64_t sent)
 	struct probe *probe = probes;
 	while (probe < probes + MAX_PROBES && probe->state != FREE)
 		probe++;
-	if (probe == probes + MAX_PROBES) {
-		log_probe(target, config->seq, SKIPPED, 0, config->due, sent);
+	if (probe == probes + MAX_PROBES || sent < config->paused_until) {
+		log_probe(target, config->seq, sent < config->paused_until ? THROTTLED : SKIPPED, 0, config->due, sent, TEXT);
 		return;
 	}
 	if (probe == first_unused)
@@ -474,6 +496,18 @@ static void search_expected(struct probe *probe, const char *data, size_t size)
 	probe->matched = memmem(joined, size, config->expected, config->expected_size) != NULL;
 	probe->tail_size = size < config->expected_size ? size : config->expected_size;
 	memcpy(probe->tail, joined + size - probe->tail_size, probe->tail_size);
+}
+
+/* Takes the next piece of a body, and decides as `content_of` in ../http.py does. */
+static void classify_content(struct probe *probe, const char *data, size_t size)
+{
+	for (const char *end = data + size; data < end && probe->content == TEXT; data++) {
+		if (*data == '<')
+			probe->content = MARKUP;
+		else if (!probe->has_text && (*data == '{' || *data == '['))
+			probe->content = JSON;
+		probe->has_text |= *data > ' ' && *data < 127;
+	}
 }
 
 /* The three parsers take the next piece of a response, of size 0 at its end, and return an outcome or PENDING. */
@@ -571,6 +605,22 @@ static void read_set_cookie(struct offer *offer, char *text)
 	add_cookie(&offer->jar, cookie, (size_t)size);
 }
 
+/* Returns whether a header says that a cache has responded, like CACHE_HIT_HEADER_PATTERN in ../http.py. */
+static int is_cache_hit(const char *text)
+{
+	if (!strncasecmp(text, "age:", 4))
+		return parse_number(text + 4, 10) > 0;
+	int is_standard = !strncasecmp(text, "cache-status:", 13);
+	if (!is_standard && strncasecmp(text, "x-cache:", 8) && strncasecmp(text, "x-cache-status:", 15) &&
+	    strncasecmp(text, "cf-cache-status:", 16))
+		return 0;
+	for (const char *word = strchr(text, is_standard ? ';' : ':'); word && *word; word++)
+		if (!isalpha((unsigned char)word[-1]) && strncasecmp(word, "hit=?0", 6) &&
+		    (!strncasecmp(word, "hit", 3) || (!is_standard && !strncasecmp(word, "stale", 5))))
+			return 1;
+	return 0;
+}
+
 static int http_line(struct probe *probe, char *text)
 {
 	int minor_version;
@@ -592,6 +642,10 @@ static int http_line(struct probe *probe, char *text)
 				return PROTOCOL;
 			probe->remaining = length;
 		}
+		if (!strncasecmp(text, "retry-after:", 12))
+			probe->retry_after_s = parse_number(text + 12, 10);
+		if (is_cache_hit(text))
+			probe->content = CACHED;
 		if (!strncasecmp(text, "connection:", 11))
 			read_connection_header(probe, text + 11);
 		/* A line that fills the buffer may have lost its end. */
@@ -630,6 +684,7 @@ static int parse_http(struct probe *probe, const char *data, size_t size)
 				probe->remaining -= (int64_t)consumed;
 			}
 			search_expected(probe, data + offset, consumed);
+			classify_content(probe, data + offset, consumed);
 			if (!probe->remaining && probe->part == BODY)
 				outcome = http_complete(probe);
 			else if (!probe->remaining)
@@ -787,7 +842,7 @@ int main(int argc, char **argv)
 			struct target *config = &targets[i];
 			for (; config->due <= loop_time; config->due += config->interval, config->seq++) {
 				if (loop_time - config->due > config->interval)
-					log_probe(i, config->seq, SKIPPED, 0, config->due, loop_time);
+					log_probe(i, config->seq, SKIPPED, 0, config->due, loop_time, TEXT);
 				else
 					start_probe(i, loop_time);
 			}
