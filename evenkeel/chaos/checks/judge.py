@@ -191,8 +191,10 @@ def _locust(history: History, policy: Profile) -> tuple[list[Target], list[Check
         rollback=history.times.rollback_started if history.has_rollback else None,
         format_timestamp=history.clock.format_timestamp,
     )
-    limit_s = history.limits.of_traffic(policy, history.applications[0]).seconds
-    targets, check = locust_requests.evaluate(history.locust, period, limit_s, policy.traffic.observe_only)
+    limit = history.limits.of_traffic(policy, history.applications[0])
+    targets, check = locust_requests.evaluate(
+        history.locust, period, limit.seconds, policy.traffic.observe_only, is_lossless=limit.is_lossless
+    )
     return targets, [check]
 
 

@@ -15,25 +15,34 @@ from evenkeel.chaos.clients.traffic.user_traffic import CPU_HINT, OTHER_NAMES, T
 from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
+from evenkeel.model.impact.outage_limit import OutageLimit
 
 CHECK_NAME = "locustfile"
 
 
 def evaluate(
-    locust: LocustRun, period: outages.Period, limit_s: float | None, observe_only: Sequence[str] = ()
+    locust: LocustRun,
+    period: outages.Period,
+    limit_s: float | None,
+    observe_only: Sequence[str] = (),
+    *,
+    is_lossless: bool = False,
 ) -> tuple[list[Target], Check]:
     """Return the result for each request name, and the check on Locust. Those in `observe_only` have no limit.
 
     If Locust may have missed failures, each pass becomes unknown. If Locust was overloaded, each failure does too.
+    `is_lossless` is that of `OutageLimit`.
     """
     recording = locust.recording
     named = recording.by_name(locust.timeout_s)
     evaluated = {name: calls for name, calls in named.items() if not matches_any_glob(name, observe_only)}
     until = max(recording.until, period.start)
+    limit = OutageLimit(limit_s, is_lossless=is_lossless)
+    limits = {
+        name: limit.after_failures(sum(not call.ok for call in calls)).seconds for name, calls in evaluated.items()
+    }
     targets = [
-        outages.measure(
-            name, calls, period, until, limit_s=limit_s if name in evaluated else None, timeout_s=locust.timeout_s
-        )
+        outages.measure(name, calls, period, until, limit_s=limits.get(name), timeout_s=locust.timeout_s)
         for name, calls in named.items()
     ]
     statuses = [status for status in recording.statuses if status.at >= period.start]

@@ -1,17 +1,48 @@
-"""The stop condition on the length of an outage."""
+"""Describes the outages that stop a fault."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Sequence
+from itertools import takewhile
+from typing import NamedTuple
 
 from evenkeel.chaos.clients.outages import Outage, compute_outage
 from evenkeel.chaos.clients.prober.sample import ProbeRecording
+from evenkeel.chaos.history.calls import Call
 
 MIN_PROBE_RESULT_WAIT_S = 3.0  # results from inside the cluster arrive with the delay of a log request
+CLEARLY_OVER_S = 5.0  # an outage that ends a little late is still measured to its end
 
 
 class NoProbesError(Exception):
     """There are no current probe results, so an outage would go unnoticed."""
+
+
+class LimitedCalls(NamedTuple):
+    """The conclusive calls of one request from all its clients, and the longest outage that it may have."""
+
+    name: str
+    calls: Sequence[Call]
+    limit_s: float | None
+    services: Collection[str] = ()  # NAMESPACE/NAME of those that it calls, if they are known
+    interval_s: float = 0.0
+
+
+def describe_total(client: LimitedCalls, injected: float) -> str:
+    """Describe a total outage that still goes on and is clearly over its limit, or return an empty string.
+
+    A request that did not work at the monotonic time `injected` does not count.
+    """
+    if client.limit_s is None:
+        return ""
+    latest_first = sorted(client.calls, key=lambda call: call.due, reverse=True)
+    if not next((call.ok for call in latest_first if call.end < injected), False):
+        return ""
+    failing = list(takewhile(lambda call: not call.ok, latest_first))[::-1]
+    outage_s = compute_outage(failing, client.interval_s).at_least
+    if outage_s <= client.limit_s + CLEARLY_OVER_S:
+        return ""
+    return f"{client.name} has been out for {outage_s:.1f} s, and its limit is {client.limit_s:g} s"
 
 
 def describe(name: str, outage: Outage, limit_s: float) -> str:

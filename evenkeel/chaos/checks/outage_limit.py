@@ -24,6 +24,7 @@ class ClientLimits(Struct, frozen=True):
     """For each application under test, such as "Deployment shop/web", its Services by NAMESPACE/NAME."""
     must_survive: bool = False  # a test asserts that the applications survive the fault
     max_outage_s: float | None = None  # the limit that a test asserts, which overrides the policy's
+    replicated: frozenset[str] = frozenset()  # the applications that the fault targets, and that have several pods
 
     def of_probe(self, policy: Profile, target: Target) -> OutageLimit:
         """Return the longest outage allowed for a probe.
@@ -61,10 +62,11 @@ class ClientLimits(Struct, frozen=True):
                 override_s=override_s,
                 must_survive=self.must_survive,
                 intended=kind in self.stopped,
+                is_replicated=workload in self.replicated,
             )
             for names in candidates or [_by_workload(workload)]
         )
-        return min(limits, key=lambda limit: inf if limit.seconds is None else limit.seconds)
+        return min(limits, key=lambda limit: (not limit.is_lossless, inf if limit.seconds is None else limit.seconds))
 
 
 def with_new_limits(row: Row, names: ServiceNames | None, old: Profile, new: Profile) -> Row:

@@ -124,7 +124,7 @@ def evaluate_outage(
     end by itself, which turns a pass against a limit into unknown. A long gap in which the prober was denied access
     makes any result but a failure unknown, and so does any gap that the application's rate limit has caused.
     """
-    limit_s, setting = limit
+    limit_s, setting, _ = limit.after_failures(measured.failed)
     verdict = _verdict(measured, limit_s, stops=stops)
     reason = _why_unknown(measured, limit_s) if verdict == UNKNOWN else ""
     if verdict == FAIL:

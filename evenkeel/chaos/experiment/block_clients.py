@@ -23,7 +23,7 @@ from evenkeel.chaos.experiment.measuring import (
 )
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
-from evenkeel.chaos.experiment.steps import recovery, stop_conditions
+from evenkeel.chaos.experiment.steps import recovery, stop_conditions, unaccepted_outage
 from evenkeel.chaos.faults.fault_checks import Stage
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.monitor import StopCondition
@@ -108,7 +108,8 @@ class Probes(BlockClients):
         detection.audit(run, measurement, Stage.BEFORE_INJECTION)
 
     def conditions(self) -> list[StopCondition]:
-        return stop_conditions.on_outage(self.run, self.status.outage_over)
+        by_default = unaccepted_outage.conditions(self.run, self.status.limited_calls) if self.has_limits else []
+        return [*stop_conditions.on_outage(self.run, self.status.outage_over), *by_default]
 
     @contextmanager
     def verifying(self) -> Iterator[None]:

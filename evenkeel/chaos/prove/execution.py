@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import time
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -24,20 +24,21 @@ from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import ongoing_outages, starvation
+from evenkeel.chaos.checks.ongoing_outages import LimitedCalls
 from evenkeel.chaos.clients.functions.burst import Burst
 from evenkeel.chaos.clients.outages import compute_outage
-from evenkeel.chaos.clients.probes.service_requests import WARM_UP_S
+from evenkeel.chaos.clients.probes.service_requests import WARM_UP_S, until_timeout
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.block_clients import BlockClients, ClusterProbes, Probes
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import metrics, own_traffic
-from evenkeel.chaos.experiment.steps import preparation, stop_conditions
+from evenkeel.chaos.experiment.steps import preparation, stop_conditions, unaccepted_outage
 from evenkeel.chaos.faults.network import dns_failure, edge_filters
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.chaos.prove import control_group, coverage, durations, experiments, services
+from evenkeel.chaos.prove import control_group, coverage, durations, experiments, limits, services
 from evenkeel.chaos.prove.durations import FINAL_REFUSAL_S, LONG_BASELINE_S, RESPOND_WITHIN_S, WATCH_S
 from evenkeel.chaos.prove.eviction_wait import EvictionWait
 from evenkeel.chaos.prove.evidence import OutputReader
@@ -164,12 +165,13 @@ class Executor:
             healthy = min(times.healthy, time.monotonic())
             self.watch(application, fault, times.injected, healthy, max(WATCH_S, watch_s))
             requests = traffic.requests()
+            lifted = min(block.run.times.rollback_started for block in blocks)
             trial = Trial(
                 fault=fault,
                 injected=times.injected,
-                in_place=performed.in_place,
-                held=performed.held,
-                lifted=min(block.run.times.rollback_started for block in blocks),
+                in_place=min(performed.in_place, lifted),
+                held=min(performed.held, lifted),
+                lifted=lifted,
                 healthy=healthy,
                 ended=time.monotonic(),
                 requests=[client for client in requests if client.name in steady],
@@ -180,6 +182,7 @@ class Executor:
                 liveness_kills=self._liveness_kills(application) - kills_before,
                 unused=performed.unused,
                 bursts=sorted(performed.bursts),
+                was_stopped=unaccepted_outage.has_stopped(blocks[0].run),
                 cpu_wait=starvation.cpu_wait_since(blocks[0].history.cluster.cpu_usage, times.injected),
             )
         # Don't wait for Prometheus if a service still fails. If it recovered meanwhile, the repair would seem the cure.
@@ -293,8 +296,9 @@ class Executor:
         outermost, *inner = experiments.prepare(application, fault, settings, remaining_s)
         # Only the outermost block measures anything. A fault on nodes also probes the cluster itself.
         readings = ClusterProbes if fault.hits_nodes else _Readings
-        blocks = [self._block(outermost, _FurtherProbes if experiments.needs_own_probes(fault, settings) else readings)]
-        blocks += [self._block(prepared, BlockClients, is_inner=True) for prepared in inner]
+        clients = _FurtherProbes if experiments.needs_own_probes(fault, settings) else readings
+        blocks = [self._block(outermost, clients, partial(self._limited_calls, application, fault))]
+        blocks += [self._block(prepared, BlockClients, None) for prepared in inner]
         performance = _Performance(application, fault, blocks)
         with performance.stack:
             for step in fault.procedure.steps:
@@ -423,15 +427,34 @@ class Executor:
         }
         return (application.affected(fault) | (set() if stuck else {""})) - self.repairer.broken - stuck
 
-    def _block(self, prepared: Prepared, clients: type[BlockClients], *, is_inner: bool = False) -> Block:
+    def _block(
+        self, prepared: Prepared, clients: type[BlockClients], calls: Callable[[], Iterable[LimitedCalls]] | None
+    ) -> Block:
+        """Return a block that stops at a total outage of `calls`. An inner block has no `calls`."""
         experiment, settings, fault = prepared
         # An inner block does not wait for a healthy cluster, because the outer faults are still in place when it ends.
         # The outermost block waits after the last rollback.
-        if is_inner:
+        if calls is None:
             experiment = structs.replace(experiment, healthy_within_s=0)
         block_run = preparation.open_run(experiment, settings, fault)
         on_outage = stop_conditions.on_outage(block_run, partial(self._outage_over, block_run.times))
+        on_outage += unaccepted_outage.conditions(block_run, calls) if calls else []
         return Block(block_run, [stop_conditions.on_watchdog(block_run), *on_outage], clients(block_run))
+
+    def _limited_calls(self, application: Application, fault: PlannedFault) -> Iterator[LimitedCalls]:
+        """Yield the calls of the journeys and the stateless probes that the fault may affect, with their limits."""
+        if fault.scenario is None:  # its outages have no limit
+            return
+        affected = set(application.services) if fault.hits_nodes else application.affected(fault)
+        for requests in self.traffic.requests():
+            calls = until_timeout(requests.history.calls, requests.target)
+            if requests.journey and application.may_need(requests.entries, affected):
+                limit_s = max(limits.journey_limit_s(application, fault, target) for target in fault.targets)
+                yield LimitedCalls(requests.name, calls, limit_s)
+            elif requests.target is not None and requests.is_stateless and requests.service in affected:
+                aliases = application.services[requests.service].aliases
+                cell_limit_s = application.limit_s(requests.service, fault.kind)
+                yield LimitedCalls(requests.name, calls, cell_limit_s, aliases, requests.target.interval_s)
 
     def _outage_over(self, times: FaultTimes, limit_s: float) -> str:
         """Describe a reason to stop the fault: an outage longer than `limit_s`, or a journey that is not measured.
@@ -477,6 +500,8 @@ def _has_ended_early(block: Block) -> bool:
     # rolled back. Any other only needs to be injected: a fault on calls has no proof if no call is made, and the trial
     # records that case.
     awaited = (times.proven, times.rollback_finished) if block.clients.has_limits else (times.injected,)
+    if unaccepted_outage.has_stopped(block.run):  # the trial has what it needs to name the weakness
+        return inf in (times.proven, times.rollback_finished) or block.run.interrupted
     return inf in awaited or block.run.cut_short
 
 

@@ -169,8 +169,8 @@ def targets(application: Application, trial: Trial, clock: Clock) -> list[Target
     The user's journeys and Locust requests are always relevant. A probe is relevant if the fault may have affected its
     service. A probe that reuses a connection or keeps cookies must also have failed.
     """
-    # Bringing nodes back may end an outage, which is then reported as a lower bound.
-    rollback = trial.lifted if trial.fault.hits_nodes else None
+    # Bringing nodes back, or stopping the fault, may end an outage, which is then reported as a lower bound.
+    rollback = trial.lifted if trial.fault.hits_nodes or trial.was_stopped else None
     period = outages.Period(
         start=trial.injected, end=trial.ended, rollback=rollback, format_timestamp=clock.format_timestamp
     )

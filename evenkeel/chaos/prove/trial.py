@@ -192,6 +192,7 @@ class Trial:
     failed_in_repair: Collection[str] = ()  # the control group's clients that failed during the repairs
     bursts: Collection[str] = ()  # the journeys whose calls overlapped
     output: Mapping[str, Sequence[str]] = field(default_factory=dict)  # the new Events and log lines, by service
+    was_stopped: bool = False  # a total outage that nobody accepted has ended the fault
     cpu_wait: float = 0.0  # the share of the time in which a process had no CPU, if all nodes share a machine
 
     def of(self, services: Collection[str]) -> list[Requests]:
@@ -272,6 +273,7 @@ class Sighting:
     bursts: Sequence[str] = ()  # those of them whose calls overlapped
     is_predicted: bool = False  # the estimate says the same, which takes the place of a repetition
     is_repeated: bool = False  # the rollback of its rollout has shown it again
+    was_stopped: bool = False  # its fault caused a total outage, which a repetition would cause again
     watch_s: float = 0.0  # how long after the cluster's recovery it showed, if later than usual
     hold_s: float = 0.0  # how long a fault on calls must last to show it reliably
     limit_s: float = 0.0  # the outage limit that was exceeded, if that is the weakness

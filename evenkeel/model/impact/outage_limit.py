@@ -5,15 +5,17 @@ The matrix, probes, Locust, observations and tests all get their limit from `all
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from functools import cache
 from typing import NamedTuple
 
-from evenkeel.base.profile import Profile
+from evenkeel.base.profile import Profile, built_in_names, load
 from evenkeel.base.result.matrix import LEADER_FAULTS, RELATED_FAULTS, Scenario
 from evenkeel.model.impact.columns import SCENARIOS
 from evenkeel.model.simulation.model import Backend
 
 API_LOAD_BALANCER_FAULT = "F-20"
+LOSSLESS_ROLLOUT = "a rollout of a replicated service may fail no request"
 
 
 class OutageLimit(NamedTuple):
@@ -24,6 +26,11 @@ class OutageLimit(NamedTuple):
 
     seconds: float | None
     setting: str = ""
+    is_lossless: bool = False  # no request may fail, and `seconds` only limits the gaps of a measurement
+
+    def after_failures(self, failed: int) -> OutageLimit:
+        """Return the limit by which to judge a client of which so many requests have failed."""
+        return OutageLimit(0.0, LOSSLESS_ROLLOUT) if self.is_lossless and failed else self
 
 
 NO_LIMIT = OutageLimit(None)
@@ -64,15 +71,18 @@ def allowed_outage(
     override_s: float | None = None,
     must_survive: bool = False,
     intended: bool = False,
+    is_replicated: bool = False,
 ) -> OutageLimit:
     """Return the longest outage that a service may have. The first of these rules that applies decides.
 
     1. `override_s` is the limit.
     2. Unless the service `must_survive`, there is none if the outage is `intended` or its tier exempts the scenario.
     3. The tier's `max_outage` applies in the scenarios of the matrix, and to whatever the service `must_survive`.
-    4. The limit is the fault's entry in `budgets`, or else the default.
+    4. The limit is the fault's entry in `budgets`, or else the default. In a rollout of a replicated service, no
+       request may fail unless the user has written that entry.
 
-    `event` is a scenario, the id of a fault or of a load test, or empty if the cause is unknown.
+    `event` is a scenario, the id of a fault or of a load test, or empty if the cause is unknown. `is_replicated`
+    says that the event hits the service's own pods, and that it has several.
     """
     if override_s is not None:
         return OutageLimit(override_s, "max_outage_s")
@@ -86,8 +96,21 @@ def allowed_outage(
         if (scenario or must_survive) and tier.max_outage_s is not None:
             return OutageLimit(tier.max_outage_s, f"max_outage of the tier {service.tier}")
     fault, target = _budget_key(profile, event, scenario, service)
-    seconds = profile.budget(fault, target)
-    return OutageLimit(seconds, profile.budget_by_default(fault, target) if fault else "recovery_budget_s")
+    setting = profile.budget_by_default(fault, target) if fault else "recovery_budget_s"
+    is_lossless = scenario is Scenario.ROLLOUT and is_replicated and not _is_set_by_user(profile, fault, target)
+    return OutageLimit(profile.budget(fault, target), setting, is_lossless)
+
+
+def _is_set_by_user(profile: Profile, fault: str, target: str) -> bool:
+    """Return whether `budgets` has an entry for the fault and target that is not the built-in profile's."""
+    entries, built_in = profile.budgets.get(fault, {}), _built_in_budgets(profile.extends or profile.name, fault)
+    key = target if target in entries else "*"
+    return key in entries and entries[key] != built_in.get(key)
+
+
+@cache
+def _built_in_budgets(name: str, fault: str) -> Mapping[str, float]:
+    return load(name).budgets.get(fault, {}) if name in built_in_names() else {}
 
 
 def fault_of(scenario: Scenario) -> str:

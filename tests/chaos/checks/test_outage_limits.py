@@ -19,7 +19,7 @@ from evenkeel.chaos.faults.catalogue import all_faults
 from evenkeel.kube.snapshot import manifests
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.impact.matrix import estimate_matrix
-from evenkeel.model.impact.outage_limit import ServiceClass, ServiceNames, allowed_outage
+from evenkeel.model.impact.outage_limit import OutageLimit, ServiceClass, ServiceNames, allowed_outage
 from evenkeel.model.simulation.builders.model import build_model
 
 CHECKOUT = Application("Deployment", "shop", "checkout-v2")
@@ -159,7 +159,7 @@ def test_a_request_has_the_limit_of_its_service_and_else_the_strictest() -> None
 def test_a_workload_without_a_service_has_the_tier_of_its_name() -> None:
     profile = policy("tiers: {critical: {match: [shop/cart]}}")
     bare = ClientLimits("F-01", frozenset(), {str(CART): {}})
-    assert bare.of_probe(profile, probe(CART)) == (0, "max_outage of the tier critical")
+    assert bare.of_probe(profile, probe(CART)) == OutageLimit(0, "max_outage of the tier critical")
 
 
 def test_only_the_outages_that_a_fault_intends_have_no_limit() -> None:
@@ -172,4 +172,4 @@ def test_only_the_outages_that_a_fault_intends_have_no_limit() -> None:
 @pytest.mark.parametrize(("scenario", "seconds"), [(Scenario.ZONE, 20), (Scenario.SPOT, 20), (Scenario.BALANCER, 3)])
 def test_a_scenario_without_its_own_entry_has_that_of_the_nearest_fault(scenario: Scenario, seconds: float) -> None:
     profile = policy("budgets: {F-46: {mongodb: 20}, F-20: {app: 3}}")
-    assert allowed_outage(profile, scenario, ServiceClass(system="mongodb")) == (seconds, "")
+    assert allowed_outage(profile, scenario, ServiceClass(system="mongodb")) == OutageLimit(seconds)

@@ -17,6 +17,7 @@ from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.experiment.steps import unaccepted_outage
 from evenkeel.chaos.result import Result, parse_timestamp
 from evenkeel.chaos.safety.monitor import Monitor, StopCondition, Stopped
 from evenkeel.cli import prove
@@ -53,6 +54,17 @@ def test_a_long_outage_ends_a_drain_that_would_block_for_minutes(api: FakeApi, s
     assert result.verdict == "fail"
     assert "by a stop condition: outage over 1.5 s" in result.reason
     assert "out at least" in result_text(result)
+
+
+def test_a_total_outage_that_nobody_accepted_ends_a_fault_without_any_configuration(
+    api: FakeApi, settings: Settings
+) -> None:
+    api.ignores_pod_deletion = True
+    fail_while_cordoned(api)
+    result = runner.run("node-drain", settings)
+    assert ongoing_outages.CLEARLY_OVER_S <= fault_seconds(result) < 25
+    assert (result.verdict, api.cordoned()) == ("fail", [])
+    assert unaccepted_outage.NAME in result.stop_reason
 
 
 def test_an_outage_that_the_rollback_ended_does_not_pass_a_longer_limit(

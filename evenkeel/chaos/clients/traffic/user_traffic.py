@@ -111,6 +111,10 @@ class UserTraffic:
         by_name = recording.by_name(self._traffic.timeout_s)
         return {name: requests for name, requests in by_name.items() if self._is_evaluated(name)}
 
+    def evaluated_requests(self) -> dict[str, list[Request]]:
+        """Return the requests so far by name, without those that are only observed."""
+        return self._evaluated(self._locust.recording())
+
     def history(self, start: float) -> CallHistory:
         """Return the requests so far, for running traffic whose warm-up ended at `start`.
 

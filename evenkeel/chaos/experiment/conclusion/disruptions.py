@@ -59,6 +59,7 @@ class ObservedRequest:
     inside: bool = False  # True if probe pods send the request, and False if this machine does
     other_ports: tuple[int, ...] = ()  # the ports of the Service that the health check does not cover
     names: ServiceNames | None = None
+    is_replicated: bool = False
 
 
 class Observation(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenkeel.observation/v1"):
@@ -163,7 +164,10 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
             tested.discard(subject.row.name)
             if not own_outages:
                 continue
-        limit = observed_limit(observation.policy, subject.row, scenarios)
+        is_hit = any(loss.service == subject.row.name for loss in first.losses)
+        limit = observed_limit(
+            observation.policy, subject.row, scenarios, is_replicated=is_hit and subject.is_replicated
+        )
         targets.append(_target(observation, subject, own_outages, period, start, limit))
     tested_rows = [observation.rows[name] for name in sorted(tested) if name in observation.rows]
     tested_workloads = tested_rows[0].workloads if tested_rows else ()  # a rollout names the first of them
@@ -260,7 +264,9 @@ def _target(
     return target if target.verdict is FAIL else replace(target, verdict=UNKNOWN, reason=reason)
 
 
-def observed_limit(profile: Profile, row: Row, scenarios: Sequence[Scenario]) -> OutageLimit:
+def observed_limit(
+    profile: Profile, row: Row, scenarios: Sequence[Scenario], *, is_replicated: bool = False
+) -> OutageLimit:
     """Return the outage limit of the first of `scenarios` that has one for this service.
 
     Without a scenario, the outage has no known cause, and the service must survive it whatever its tier is.
@@ -271,6 +277,8 @@ def observed_limit(profile: Profile, row: Row, scenarios: Sequence[Scenario]) ->
     service = ServiceClass(row.tier, row.probed_as)
     if not scenarios:
         return allowed_outage(profile, "", service, must_survive=True)
+    if (by_policy := allowed_outage(profile, scenarios[0], service, is_replicated=is_replicated)).is_lossless:
+        return by_policy
     of_cells = {cell.scenario: OutageLimit(cell.allowed_s) for cell in row.cells if cell.allowed_s is not None}
     limits = (of_cells.get(scenario) or allowed_outage(profile, scenario, service) for scenario in scenarios)
     return next((limit for limit in limits if limit != NO_LIMIT), NO_LIMIT)

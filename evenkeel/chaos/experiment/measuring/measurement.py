@@ -35,6 +35,7 @@ class Measurement(msgspec.Struct):
     is_refused: bool = False  # the fault was refused because nothing would measure the application
     # These are read before the injection, because the fault may take the API down.
     service_names: Mapping[str, Mapping[str, ServiceNames]] = {}
+    replicated: frozenset[str] = frozenset()
     prober: Prober | None = None
     pods: ProbePods | None = None
     clients: list[Client] = []  # the probe pods that have started
@@ -67,7 +68,9 @@ class Measurement(msgspec.Struct):
     def limits(self, run: ExperimentRun) -> ClientLimits:
         """Return the longest outages that the probes and the locustfile's requests may have."""
         stopped, settings = frozenset(run.fault.disruption.stopped_probes), run.settings
-        return ClientLimits(run.fault.id, stopped, self.service_names, settings.must_survive, settings.max_outage_s)
+        return ClientLimits(
+            run.fault.id, stopped, self.service_names, settings.must_survive, settings.max_outage_s, self.replicated
+        )
 
     def read_cpu_usage(self, run: ExperimentRun) -> None:
         """Record the CPU counters of the machine that the nodes share, if they share one."""

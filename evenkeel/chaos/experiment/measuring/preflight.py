@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from evenkeel.chaos.clients.probes import client, user_probes
 from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
+from evenkeel.chaos.context.experiment_context import desired_replicas, targeted
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import clients, service_names, services
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
@@ -25,6 +26,11 @@ def check(run: ExperimentRun, measurement: Measurement) -> None:
         if refusals := _define_probes(run, measurement):
             raise preflight.RefusedError(refusals)
         measurement.service_names = service_names.read(run.context, run.settings, run.profile)
+        measurement.replicated = frozenset(
+            target.app
+            for target in targeted(run.context)
+            if target.applications and desired_replicas(target.workload()) > 1
+        )
         traffic_preflight.check(run.settings)
     except RestError as error:
         raise request_failed(run, error) from error

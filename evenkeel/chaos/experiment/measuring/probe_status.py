@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
 from evenkeel.base.result.model import EPISODE_GAP_S
 from evenkeel.chaos.checks import ongoing_outages
+from evenkeel.chaos.checks.ongoing_outages import LimitedCalls
 from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD
 from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
 from evenkeel.chaos.clients.prober.sample import ProbeRecording, Sample, SamplesError, conclusive
@@ -85,6 +86,19 @@ class ProbeStatus(Clients):
             ignored=OBSERVED_ONLY_KINDS,
             needs_app=not measurement.has_other_clients,
         )
+
+    def limited_calls(self) -> Iterator[LimitedCalls]:
+        """Yield the calls of each probe and of each request of the locustfile, with their limits."""
+        run, measurement = self.run, self.measurement
+        limits = measurement.limits(run)
+        recordings = [*self._recordings(), *clients.latest_recordings(run, measurement)]
+        for name, target in {target.name: target for recording in recordings for target in recording.targets}.items():
+            calls = [sample for recording in recordings for sample in conclusive(recording.samples.get(name, ()))]
+            services = [target.service] if target.service else measurement.service_names.get(target.application, ())
+            yield LimitedCalls(name, calls, limits.of_probe(run.profile, target).seconds, services, target.interval_s)
+        if measurement.traffic is not None:
+            for name, requests in measurement.traffic.evaluated_requests().items():
+                yield LimitedCalls(name, requests, measurement.traffic.limit_s)
 
     def _recordings(self) -> list[ProbeRecording]:
         """Return the prober's recording so far, or nothing if the prober has ended or its file can't be read."""

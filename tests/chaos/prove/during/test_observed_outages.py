@@ -105,7 +105,7 @@ class Story:
         self.node(at, node, unschedulable=True)
         self.replace(at + 0.1, old, node, new)
 
-    def observe(self, outcome: Callable[[float], ProbeOutcome], seconds: float = 200) -> list[Result]:
+    def observe(self, outcome: Callable[[float], ProbeOutcome], seconds: float = 200, **subject: bool) -> list[Result]:
         disruptions = find_disruptions(self.history.episodes, self.history.losses, detection_s=40)
         measured = OutageSeries(TARGET, 0.0, [period_of(disruption) for disruption in disruptions])
         for sample in samples(seconds, outcome):
@@ -113,7 +113,7 @@ class Story:
         measured.finish(seconds)
         observation = Observation(
             period=Interval(0, seconds),
-            subjects=[ObservedRequest(WEB, TARGET, frozenset({DB.name}))],
+            subjects=[ObservedRequest(WEB, TARGET, frozenset({DB.name}), **subject)],
             series={TARGET.name: measured},
             disruptions=disruptions,
             rows={WEB.name: WEB, DB.name: DB},
@@ -195,6 +195,15 @@ def test_a_rollout_on_a_cordoned_node_is_not_taken_for_its_drain() -> None:
     story.replace(20, "web-2", "b", "web-4", "deleted", "r2")
     assert measured_cells(story.observe(during([]))) == {"shop/web rollout": Effect.OK}
     assert outages(story.observe(during([(10, 14)]))) == [("Rollout of shop/web", 4)]
+
+
+def test_a_rollout_of_a_replicated_service_may_fail_no_request() -> None:
+    story = Story()
+    story.replace(10, "web-1", "a", "web-3", "deleted", "r2")
+    story.replace(20, "web-2", "b", "web-4", "deleted", "r2")
+    assert story.observe(during([(10, 11)]), is_replicated=True)[0].verdict == FAIL
+    assert story.observe(during([]), is_replicated=True)[0].verdict == PASS
+    assert story.observe(during([(10, 11)]))[0].verdict == PASS
 
 
 def test_an_outage_far_from_every_disruption_is_not_attributed_but_still_fails() -> None:
