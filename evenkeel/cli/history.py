@@ -1,4 +1,7 @@
-"""The command `evenkeel report history`. Exit codes: 1 the `--fail-on` condition is met, 4 invalid input."""
+"""The command `evenkeel report history`.
+
+Exit codes: 1 the `--fail-on` condition is met, 4 invalid input, 5 the run that `--fail-on` judges did not finish.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +11,8 @@ from typing import Annotated
 
 import typer
 
-from evenkeel.base.result.verdict import EXIT_FAILED
+from evenkeel.base.result.model import State
+from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_NOTHING_EVALUATED
 from evenkeel.base.wording import join_truncated
 from evenkeel.cli.options import one_of
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
@@ -75,6 +79,13 @@ def history(
     if html is not None:
         with exit_on_error(OSError, about=f"--out {html}", hint="; name another file"):
             typer.echo(page.SIGNATURE.write_named(html, page.render(cluster_history).encode()))
+    if fail_on and cluster_history.later_errors:
+        exit_with_error(
+            f"--fail-on {fail_on}: the newest run may be one that can't be used; restore or delete it: "
+            f"{cluster_history.later_errors[0]}"
+        )
     if fail_on and (failures := wording.gate_failures(cluster_history, fail_on)):
         print_stderr(f"\n--fail-on {fail_on}: {join_truncated(list(map(wording.trend_name, failures)), between='; ')}")
         raise typer.Exit(EXIT_FAILED)
+    if fail_on and cluster_history.last_run.state is not State.FINISHED:
+        exit_with_error(f"--fail-on {fail_on}: the last run did not finish; repeat it", EXIT_NOTHING_EVALUATED)

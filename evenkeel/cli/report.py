@@ -10,10 +10,11 @@ import typer
 
 from evenkeel.base.confidentiality import private_files
 from evenkeel.base.inputs import work_tree
+from evenkeel.base.result.model import Run
 from evenkeel.cli import evidence, history, metrics
 from evenkeel.cli.options import Output, ShowAll, output_option, split_list
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
-from evenkeel.report import overwriting, runs
+from evenkeel.report import changes, overwriting, runs
 
 app = typer.Typer(name="report", no_args_is_help=True, help="Show, compare and export the results of runs.")
 
@@ -66,11 +67,20 @@ def show(
         print_stderr("No browser found on this machine: open the file yourself.")
 
 
+def _read_to_show(file: Path) -> Run:
+    """Read a run. One that does not say which tests it was compared on is compared again, with the runs beside it."""
+    run = runs.read_run(file)
+    diff = run.diff_from_earlier
+    if diff is not None and diff.shared is None and (earlier := runs.find_previous_run(file, run)) is not None:
+        run.diff_from_earlier = changes.diff_runs(earlier, run)
+    return run
+
+
 def _print_summary(run: Path | None, *, show_all: bool) -> None:
     from evenkeel.cli.audit_output import summary
 
     with exit_on_error(runs.NoRunError):
-        content = runs.read_run(runs.find_run_file(run))
+        content = _read_to_show(runs.find_run_file(run))
     typer.echo(summary([content], show_all=show_all))
 
 
@@ -85,7 +95,7 @@ def _write_reports(run: Path | None, formats: list[str], out: Path | None) -> di
     paths = {}
     with exit_on_error(runs.NoRunError, OSError, hint=OUTPUT_PATH_HINT):
         file = runs.find_run_file(run)
-        content = runs.read_run(file)
+        content = _read_to_show(file)
         digest = runs.digest(file)
         directory = out or file.parent
         overwriting.check(directory, [output for name in formats for output in writers[name].outputs])
@@ -126,7 +136,7 @@ def compare(
             before = previous
         else:
             exit_with_error(
-                f"{file}: no earlier run of the same cluster with the same --timings was found for comparison; "
+                f"{file}: no earlier run of the same cluster with the same --timings shares a test with it; "
                 "name two runs"
             )
     comparison = compare(before, after, names)

@@ -1,6 +1,7 @@
-"""Finds the differences between two runs in failure matrix cells, control verdicts and findings.
+"""Finds the differences between two runs in failure matrix cells, the verdicts of tests, and findings.
 
-Controls are matched by id and findings by object and field, never by message.
+A test is a control, a fault, a load test or a user's own test. Only a test that both runs have can be worse or better.
+Findings are matched by object and field, never by message.
 """
 
 from __future__ import annotations
@@ -14,9 +15,10 @@ from msgspec import Struct
 from evenkeel.base.result.cell_comparison import Direction, compare
 from evenkeel.base.result.matrix import Cell, Row
 from evenkeel.base.result.measurement import is_node_or_zone
-from evenkeel.base.result.model import Change, Control, Finding, Run, RunDiff, Verdict
+from evenkeel.base.result.model import TESTS_LAYER, Change, Control, Experiment, Finding, Run, RunDiff, Verdict
+from evenkeel.base.result.reasons import ReasonCode
 
-CHANGE_KINDS = ("worse", "better", "new", "gone")
+CHANGE_KINDS = ("worse", "better", "not run before", "not run")
 VERDICT_RANK = {Verdict.WAIVED: 1, Verdict.UNKNOWN: 2, Verdict.FAIL: 3}  # all other verdicts rank 0
 
 
@@ -37,13 +39,64 @@ class FindingChange(Struct, frozen=True, kw_only=True):
     finding: Finding
 
 
+def fault_name(experiment: Experiment) -> str:
+    """Return the name of an experiment's fault, whatever it was aimed at."""
+    return " ".join(filter(None, (experiment.fault, experiment.name, experiment.variant, experiment.test)))
+
+
+def identity(experiment: Experiment) -> str:
+    """Return what an experiment tests, and on which object. It lasts from run to run."""
+    dependencies = sorted({outcome.dependency for outcome in experiment.dependencies})
+    subject = " -> ".join(filter(None, (experiment.application, ", ".join(dependencies))))
+    return f"{fault_name(experiment)} on {subject}" if subject else fault_name(experiment)
+
+
+def _controls(run: Run) -> dict[tuple[str, str, str], Control]:
+    """Return the controls that the run has reached and the user's own tests, by their id and what they cover."""
+    passed = [Control(id=name, title=name, layer=TESTS_LAYER, verdict=Verdict.PASS) for name in run.passed_tests]
+    return {
+        (control.id, run.cluster.namespace, str(run.cluster.part or "")): control
+        for control in (*passed, *run.controls)
+        if control.reason_code is not ReasonCode.NOT_REACHED
+    }
+
+
+def _measurements(run: Run) -> dict[str, Verdict]:
+    """Return the worst verdict of each fault and load test, by its identity.
+
+    A planned fault is known by its subject, because one experiment may test several services.
+    """
+    results = [(str(tested.subject), tested.verdict) for tested in run.plan.tested] if run.plan else []
+    results += [(identity(e), e.verdict) for e in run.experiments if e.test or not (run.plan and run.plan.tested)]
+    for load in run.loads:
+        workload = load.target.rpartition("/")[2]  # its namespace may be temporary
+        results.append((" ".join(filter(None, (load.name, load.variant, workload))), load.verdict))
+    return dict(sorted(results, key=lambda result: VERDICT_RANK.get(result[1], 0)))
+
+
+def _tests(run: Run) -> set[object]:
+    return {*_controls(run), *_measurements(run)}
+
+
+def share_tests(old_run: Run, new_run: Run) -> bool:
+    """Return whether any test is in both runs."""
+    return not _tests(old_run).isdisjoint(_tests(new_run))
+
+
+def count_shared_controls(old_run: Run, new_run: Run) -> int:
+    """Return the number of controls and of the user's own tests that are in both runs."""
+    return len(_controls(old_run).keys() & _controls(new_run).keys())
+
+
 def diff_runs(old_run: Run, new_run: Run) -> RunDiff:
-    """Return what became worse or better in `new_run`. Controls that only one run evaluated are ignored.
+    """Return what became worse or better in `new_run`. Tests that only one run has are only counted.
 
     `failed` in the result lists the controls that failed in `old_run`, whatever their verdict is now.
     """
     control_diffs = control_changes(old_run, new_run)
-    evaluated_ids = {control.id for control in new_run.controls}
+    before, after = _measurements(old_run), _measurements(new_run)
+    test_diffs = {name: _verdict_change(before[name], after[name]) for name in sorted(before.keys() & after.keys())}
+    old_tests, new_tests = _tests(old_run), _tests(new_run)
     return RunDiff(
         run=old_run.id,
         started=old_run.started,
@@ -51,10 +104,14 @@ def diff_runs(old_run: Run, new_run: Run) -> RunDiff:
         worse=[change.control for change in control_diffs if change.kind == "worse"],
         better=[change.control for change in control_diffs if change.kind == "better"],
         failed=[
-            control.id
-            for control in old_run.controls
-            if control.verdict is Verdict.FAIL and control.id in evaluated_ids
+            old.id
+            for old, new in _control_pairs(old_run, new_run)
+            if old and new and old.verdict is Verdict.FAIL and old.layer != TESTS_LAYER
         ],
+        worse_tests=[name for name, kind in test_diffs.items() if kind == "worse"],
+        better_tests=[name for name, kind in test_diffs.items() if kind == "better"],
+        shared=len(old_tests & new_tests),
+        unshared=len(old_tests ^ new_tests),
     )
 
 
@@ -131,19 +188,23 @@ def finding_changes(old_run: Run, new_run: Run) -> list[FindingChange]:
 
 
 def _control_pairs(old_run: Run, new_run: Run) -> Iterator[tuple[Control | None, Control | None]]:
-    before, after = ({control.id: control for control in run.controls} for run in (old_run, new_run))
-    return ((before.get(name), after.get(name)) for name in before | after)
+    before, after = _controls(old_run), _controls(new_run)
+    return ((before.get(key), after.get(key)) for key in before | after)
 
 
 def _change_kind(before: Control | None, after: Control | None) -> str:
-    """Return the kind of change, or an empty string. Becoming unknown is worse, even after a failure."""
     if before is None or after is None:
-        return "new" if before is None else "gone"
-    old_rank = VERDICT_RANK.get(before.verdict, 0)
-    new_rank = VERDICT_RANK.get(after.verdict, 0)
+        return "not run before" if before is None else "not run"
+    return _verdict_change(before.verdict, after.verdict)
+
+
+def _verdict_change(before: Verdict, after: Verdict) -> str:
+    """Return "worse", "better" or an empty string. Becoming unknown is worse, even after a failure."""
+    old_rank = VERDICT_RANK.get(before, 0)
+    new_rank = VERDICT_RANK.get(after, 0)
     if old_rank == new_rank:
         return ""
-    return "worse" if new_rank > old_rank or after.verdict is Verdict.UNKNOWN else "better"
+    return "worse" if new_rank > old_rank or after is Verdict.UNKNOWN else "better"
 
 
 def _unmatched(findings: Iterable[Finding], others: Iterable[Finding]) -> Iterator[Finding]:

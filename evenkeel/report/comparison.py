@@ -1,6 +1,6 @@
 """Compares two runs: the failure matrix, the controls, and the outages and recovery times of each fault.
 
-Only typed fields of run.json are used, never messages. Faults are matched by id and experiment name, in execution
+Only typed fields of run.json are used, never messages. Faults are matched by their identity, in execution
 order. Events are matched by name, component and node role.
 """
 
@@ -49,6 +49,7 @@ class FaultComparison(Struct, frozen=True, kw_only=True):
     fault: str
     name: str
     title: str
+    application: str
     verdicts: tuple[Verdict | None, Verdict | None]
     rows: list[Row]
 
@@ -68,6 +69,7 @@ class Comparison(Struct, frozen=True, kw_only=True):
     budget_s: float | None
     scenario_changes: list[CellChange] = field(name="losses")
     control_counts: tuple[int, int] = field(name="judged_controls")
+    shared_controls: int
     controls: list[ControlChange]
     findings: list[FindingChange]
     faults: list[FaultComparison]
@@ -109,6 +111,7 @@ def compare(old_run: Run, new_run: Run, names: tuple[str, str] = ("", "")) -> Co
         budget_s=None if limit_s is None else float(limit_s),
         scenario_changes=list(_cell_changes(old_run, new_run)),
         control_counts=(len(old_run.controls), len(new_run.controls)),
+        shared_controls=changes.count_shared_controls(old_run, new_run),
         controls=changes.control_changes(old_run, new_run),
         findings=changes.finding_changes(old_run, new_run),
         faults=[_compare_fault(pair, (old_run, new_run)) for pair in pairs],
@@ -139,10 +142,10 @@ def _pairs(old_experiments: Sequence[Experiment], new_experiments: Sequence[Expe
     return [(before.get(key), after.get(key)) for key in sorted(before | after, key=lambda key: key[0])]
 
 
-def _numbered(experiments: Sequence[Experiment]) -> dict[tuple[str, str, str, int], Experiment]:
-    """Index experiments by fault id, name, test and repetition number."""
-    count: dict[tuple[str, str, str], Iterator[int]] = defaultdict(itertools.count)
-    return {(e.fault, e.name, e.test, next(count[e.fault, e.name, e.test])): e for e in experiments}
+def _numbered(experiments: Sequence[Experiment]) -> dict[tuple[str, str, int], Experiment]:
+    """Index experiments by fault id, identity and repetition number."""
+    count: dict[str, Iterator[int]] = defaultdict(itertools.count)
+    return {(e.fault, (name := changes.identity(e)), next(count[name])): e for e in experiments}
 
 
 def _compare_fault(pair: Pair, runs: tuple[Run, Run]) -> FaultComparison:
@@ -164,6 +167,7 @@ def _compare_fault(pair: Pair, runs: tuple[Run, Run]) -> FaultComparison:
         fault=experiment.fault,
         name=experiment.name,
         title=experiment.title or experiment.name,
+        application=experiment.application,
         verdicts=(pair[0].verdict if pair[0] else None, pair[1].verdict if pair[1] else None),
         rows=rows,
     )

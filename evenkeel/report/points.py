@@ -13,9 +13,9 @@ from statistics import mean
 from msgspec import Struct, structs
 
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
-from evenkeel.base.result.model import Control, Experiment, Finding, Run, Verdict
+from evenkeel.base.result.model import Control, Finding, Run, Verdict
 from evenkeel.base.result.verdict import VERDICTS
-from evenkeel.report import comparison, matrix
+from evenkeel.report import changes, comparison, matrix
 
 DOWN_NOW_SCENARIO = "now"  # a pseudo-scenario: whether the service is down without any disruption
 
@@ -50,6 +50,7 @@ class SubjectResult(Struct, frozen=True, kw_only=True):
     seconds: float | None = None
     budget_s: float | None = None
     title: str = ""
+    is_estimate: bool = False
 
 
 def extract(run: Run) -> list[SubjectResult]:
@@ -75,12 +76,19 @@ def merge(runs: Iterable[Sequence[SubjectResult]]) -> list[SubjectResult]:
         ]:
             del by_subject[subject]  # added again below if this run still has the finding
         for point in run:
-            by_subject[point.subject] = point
+            if not conceals(point, by_subject.get(point.subject)):
+                by_subject[point.subject] = point
             if point.subject.kind is Kind.RECOVERY and point.seconds is not None:
                 times[point.subject].append(point.seconds)
     for subject, seconds in times.items():
         by_subject[subject] = structs.replace(by_subject[subject], seconds=mean(seconds))
     return list(by_subject.values())
+
+
+def conceals(point: SubjectResult, earlier: SubjectResult | None) -> bool:
+    """Return whether `point` is only an estimate that passes, after a measurement that failed. That is no retest."""
+    is_open = earlier is not None and not earlier.is_estimate and earlier.verdict is Verdict.FAIL
+    return is_open and point.is_estimate and point.verdict is Verdict.PASS
 
 
 def _matrix_points(run: Run) -> Iterator[SubjectResult]:
@@ -102,6 +110,7 @@ def _matrix_points(run: Run) -> Iterator[SubjectResult]:
                 verdict=violation if cell.fails else _verdict_unless_failed(cell),
                 seconds=cell.seconds,
                 title=matrix.format_cell(cell),
+                is_estimate=cell.measured is None,
             )
 
 
@@ -109,11 +118,6 @@ def _verdict_unless_failed(cell: Cell) -> Verdict:
     if cell.effect is Effect.UNKNOWN:
         return Verdict.UNKNOWN
     return Verdict.WAIVED if cell.exceeds_limit else Verdict.PASS
-
-
-def fault_name(experiment: Experiment) -> str:
-    """Return the name of an experiment's fault that is stable across runs."""
-    return " ".join(filter(None, (experiment.fault, experiment.name, experiment.variant, experiment.test)))
 
 
 def _fault_points(run: Run) -> Iterator[SubjectResult]:
@@ -124,7 +128,7 @@ def _fault_points(run: Run) -> Iterator[SubjectResult]:
     times: dict[TrackedSubject, list[float]] = defaultdict(list)
     limits_s: dict[TrackedSubject, float | None] = {}
     for experiment in run.experiments:
-        name = fault_name(experiment)
+        name = changes.identity(experiment)
         yield SubjectResult(
             subject=TrackedSubject(Kind.FAULT, name), verdict=experiment.verdict, title=experiment.title
         )

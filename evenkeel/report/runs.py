@@ -26,6 +26,7 @@ from evenkeel.base.inputs import bounded_file, work_tree
 from evenkeel.base.inputs.limits import MAX_RESPONSE_MIB, MIB
 from evenkeel.base.result.model import Cluster, Matrix, Run, State, Summary, encode
 from evenkeel.base.result.plan import PlanResult
+from evenkeel.report.changes import share_tests
 
 RUNS_DIRECTORY_ENV_VAR = "EVENKEEL_RUNS"
 LATEST_LINK_NAME = "latest"
@@ -197,14 +198,14 @@ def sample_files(run: Run, directory: Path) -> list[str]:
 
 
 def find_previous_run(file: Path, run: Run) -> Run | None:
-    """Return the newest comparable run stored next to `run`, whose run.json is `file`; None if there is none."""
+    """Return the newest comparable run that shares a test with `run`, whose run.json is `file`, from beside it."""
     file = file.absolute()
     in_run_directory = file.name == RUN_FILE
     siblings = file.parent.parent.glob(f"*/{RUN_FILE}") if in_run_directory else file.parent.glob("*.json")
     for sibling in sorted(siblings, key=_time_key, reverse=True)[:MAX_RUNS_SEARCHED]:
         with suppress(NoRunError):
-            if comparable(read_header(sibling), run):
-                return read_run(sibling)
+            if comparable(read_header(sibling), run) and share_tests(before := read_run(sibling), run):
+                return before
     return None
 
 

@@ -352,10 +352,19 @@ def describe_diff(earlier: RunDiff) -> str:
     """Summarize the changes since an earlier run in one sentence."""
     cell_changes = earlier.matrix_changes
     started = format_time(earlier.started)[:16]
-    worse = counts({"cell": sum(change.worse for change in cell_changes), "control": len(earlier.worse)})
-    better = counts({"cell": sum(not change.worse for change in cell_changes), "control": len(earlier.better)})
-    changed = [f"{amount} {direction}" for amount, direction in ((worse, "worse"), (better, "better")) if amount]
-    return f"Since {started}: {', '.join(changed) or 'nothing is worse or better'}."
+    changed = []
+    for direction, controls, tests in (
+        ("worse", earlier.worse, earlier.worse_tests),
+        ("better", earlier.better, earlier.better_tests),
+    ):
+        cells = sum(change.worse is (direction == "worse") for change in cell_changes)
+        if amount := counts({"cell": cells, "control": len(controls), "test": len(tests)}):
+            changed.append(f"{amount} {direction}")
+    if not changed and not earlier.shared:
+        return f"Not compared: the run of {started} is not known to have any of these tests."
+    unchanged = f"nothing is worse or better in the {count(earlier.shared or 0, 'test')} that both runs have"
+    rest = f" Not compared: {count(earlier.unshared, 'test')} that only one of them has." if earlier.unshared else ""
+    return f"Since {started}: {', '.join(changed) or unchanged}.{rest}"
 
 
 def worst_outage(experiment: Experiment) -> str:

@@ -149,11 +149,12 @@ class RunWriter:
         self.directory = None
 
     def _earlier_run(self) -> Run | None:
-        """Return the run named by `since`, or else the newest comparable one in this directory or beside it."""
+        """Return the run named by `since`, or else the newest comparable one here or nearby that shares a test."""
         if self._since is not None:
             return self._since
-        if self._replaced is not None and runs.comparable(self._replaced, self.run):
-            return self._replaced
+        replaced = self._replaced
+        if replaced is not None and runs.comparable(replaced, self.run) and changes.share_tests(replaced, self.run):
+            return replaced
         if self.directory is not None and runs.is_run_directory(self.directory):
             return runs.find_previous_run(self.directory / runs.RUN_FILE, self.run)
         return None

@@ -16,6 +16,7 @@ from tests.sources.files import write
 def finished(directory: Path, started: str, cluster: str = "prod") -> RunWriter:
     writer = RunWriter(directory, Origin())
     writer.run.started = started
+    writer.run.passed_tests = ["test_web.py::test_checkout"]
     writer.set_header(RunHeader({"name": cluster, "provider": "kubeconfig"}))
     writer.finish(State.FINISHED, 0)
     return writer

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from evenkeel.base.result.model import Experiment, Run, State, Target, Verdict
 from evenkeel.base.wording import join_truncated
-from evenkeel.report import page, points
+from evenkeel.report import changes, page, points
 from evenkeel.report.evidence.retests import Failure, failures
 from evenkeel.report.wording import count, one_line
 
@@ -88,7 +88,7 @@ def _group_by_fault(runs: Iterable[Run]) -> list[TestedFault]:
     by_fault: dict[str, list[Experiment]] = defaultdict(list)
     for run in runs:
         for experiment in run.experiments:
-            by_fault[points.fault_name(experiment)].append(experiment)
+            by_fault[changes.identity(experiment)].append(experiment)
     return [_tested_fault(experiments) for experiments in by_fault.values()]
 
 
@@ -130,5 +130,5 @@ def _probes(tested: Iterable[TestedFault]) -> dict[str, tuple[list[str], bool]]:
 def _unknown_results(run: Run) -> list[tuple[str, str, str]]:
     """Return (name, title, reason) for each control and fault that the run could not evaluate."""
     controls = [(c.id, c.title, c.reason) for c in run.controls if c.verdict is Verdict.UNKNOWN]
-    faults = [(points.fault_name(e), e.title, e.reason) for e in run.experiments if e.verdict is Verdict.UNKNOWN]
+    faults = [(changes.identity(e), e.title, e.reason) for e in run.experiments if e.verdict is Verdict.UNKNOWN]
     return controls + faults

@@ -6,14 +6,15 @@ Each run file is read once, and again only after it has changed.
 from __future__ import annotations
 
 import os
+import re
 import sqlite3
 import zlib
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from msgspec import msgpack
+from msgspec import DecodeError, json, msgpack
 
 from evenkeel.base.confidentiality import private_files
 from evenkeel.base.inputs import work_tree
@@ -21,10 +22,11 @@ from evenkeel.base.result.model import Run
 from evenkeel.report import points
 from evenkeel.report.history.stores import Store
 from evenkeel.report.points import SubjectResult
-from evenkeel.report.runs import NoRunError, decode_run
+from evenkeel.report.runs import RUN_FILE, NoRunError, decode_run, is_run_directory
 
-SCHEMA_VERSION = 5  # an index with another version is rebuilt
+SCHEMA_VERSION = 6  # an index with another version is rebuilt
 LOCK_TIMEOUT_S = 60  # how long to wait for another process that writes the same index
+_END_OF_TIME = "9999"
 CREATE_TABLE = """create table run
     (file text primary key, stamp text, problem text, points blob, id text, started text, cluster text, provider text,
     timings text)"""
@@ -65,10 +67,12 @@ class Index:
 
     def _columns(self, file: str) -> tuple[str | bytes, ...]:
         """Return the column values for a file: its run's metadata and points, or the error from reading it."""
+        content = b""
         try:
-            run = self.read(file)
+            content = self.store.read(file)
+            run = decode_run(content, file, Run)
         except NoRunError as error:
-            return str(error), b"", "", "", "", "", ""
+            return str(error), b"", "", _start_of_damaged_run(file, content), "", "", ""
         packed = zlib.compress(msgpack.encode(points.extract(run)))
         return "", packed, run.id, run.started, run.cluster.label, run.cluster.provider, run.timings
 
@@ -78,9 +82,10 @@ class Index:
         entries = map(IndexedRun._make, self.connection.execute(query))
         return list({entry.run: entry for entry in entries}.values())
 
-    def problems(self) -> list[str]:
-        """Return an error message for each file that is unreadable or not a run."""
-        return [row[0] for row in self.connection.execute("select problem from run where problem != '' order by file")]
+    def problems(self, after: str = "") -> list[str]:
+        """Return an error message for each file that is unreadable or not a run, or for runs that may be `after`."""
+        query = "select problem from run where problem != '' and started >= ? order by file"
+        return [row[0] for row in self.connection.execute(query, (after,))]
 
     def points(self, entry: IndexedRun) -> list[SubjectResult]:
         """Return the data points of one run."""
@@ -94,6 +99,19 @@ class Index:
             NoRunError: The file cannot be read or is not a run.
         """
         return decode_run(self.store.read(file), file, Run)
+
+
+def _start_of_damaged_run(file: str, content: bytes) -> str:
+    """Return the latest time at which the run in a file may have started, or "" if it is another program's JSON."""
+    path = Path(file)
+    if path.name != RUN_FILE and b"evenkeel.run/" not in content:
+        with suppress(DecodeError):
+            json.decode(content)
+            return ""
+    times = [match.decode() for match in re.findall(rb'"started":\s*"([-0-9T:.]+Z)"', content)[:1]]
+    if is_run_directory(path.parent):
+        times.append(re.sub(r"(....)(..)(..)T(..)(..)(..).*", r"\1-\2-\3T\4:\5:\6.999Z", path.parent.name))
+    return max(times, default=_END_OF_TIME)
 
 
 @contextmanager

@@ -13,7 +13,8 @@ from urllib.parse import urlsplit
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.inputs.limits import MAX_RESPONSE_MIB, MIB
 from evenkeel.base.installation.version import install_hint
-from evenkeel.report.runs import RUN_FILE, NoRunError, read_file
+from evenkeel.report.overwriting import HTML
+from evenkeel.report.runs import RUN_FILE, NoRunError, is_run_directory, read_file
 
 INDEX_FILE = ".evenkeel-history.sqlite"
 
@@ -49,9 +50,11 @@ class Folder:
         self.index = path / INDEX_FILE
 
     def files(self) -> Iterator[File]:
-        """Yield the run files, in a stable order."""
+        """Yield the run files, in a stable order, and those that are missing beside their reports."""
         for folder, subfolders, names in os.walk(self.path):  # skips symlinks such as `latest`
             subfolders.sort()
+            if RUN_FILE not in names and HTML.name in names and is_run_directory(Path(folder)):
+                yield File(str(Path(folder, RUN_FILE).relative_to(self.path)), "missing")
             for name in sorted(names):
                 if name == RUN_FILE or (name.endswith(".json") and Path(folder) == self.path):
                     path = Path(folder, name)

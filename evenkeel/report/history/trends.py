@@ -70,6 +70,7 @@ class History(Struct, kw_only=True):
     expiring_waivers: list[WaiverSummary]  # waivers of the last run that expire soon
     other_clusters: list[str]  # that have runs in the same store
     read_errors: list[str]
+    later_errors: list[str] = []  # those about a run that may be later than the last one
 
     def trends_of_kind(self, kind: Kind) -> list[Trend]:
         """Return the trends of one kind of subject."""
@@ -119,6 +120,11 @@ def read(
     owners = points.owners(last_run)
     for trend in trends:
         trend.owner = owners.get(trend.subject, "")
+    future = [
+        f"{entry.file}: ignored: its start time {entry.started} is in the future"
+        for entry in all_entries
+        if entry not in entries
+    ]
     return History(
         cluster=latest.cluster,
         timings=latest.timings,
@@ -135,14 +141,8 @@ def read(
                 if _comparison_key(entry) != _comparison_key(latest)
             }
         ),
-        read_errors=[
-            *index.problems(),
-            *(
-                f"{entry.file}: ignored: its start time {entry.started} is in the future"
-                for entry in all_entries
-                if entry not in entries
-            ),
-        ],
+        read_errors=[*index.problems(), *future],
+        later_errors=[*index.problems(after=latest.started), *future],
     )
 
 
@@ -154,9 +154,13 @@ def _comparison_key(entry: IndexedRun) -> tuple[str, str, str]:
 def compute_trends(runs: Sequence[Iterable[SubjectResult]]) -> list[Trend]:
     """Return the trends for the data points of `runs`, which are given oldest first."""
     by_subject: dict[TrackedSubject, list[SubjectResult | None]] = defaultdict(lambda: [None] * len(runs))
+    latest: dict[TrackedSubject, SubjectResult] = {}
     for number, run_points in enumerate(runs):
         for point in run_points:
-            by_subject[point.subject][number] = point
+            if not points.conceals(point, latest.get(point.subject)):
+                by_subject[point.subject][number] = point
+                if point.verdict is not Verdict.UNKNOWN:
+                    latest[point.subject] = point
     trends = []
     for subject, series in by_subject.items():
         # A fixed finding is simply absent, so it counts as passed in each run that evaluated its control without it.

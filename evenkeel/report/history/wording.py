@@ -46,7 +46,10 @@ def headline(history: History) -> str:
         for status in (Status.NEW, Status.STILL_FAILING, Status.ACCEPTED, Status.FIXED)
         if counts[status]
     ]
-    return f"Since the previous run: {', '.join(phrases)}." if phrases else "Nothing fails, and nothing failed before."
+    sentences = [f"Since the previous run: {', '.join(phrases)}."] if phrases else []
+    if untested := _not_retested(history):
+        sentences.append(f"The last run has no result for {count(len(untested), 'earlier failure')}.")
+    return " ".join(sentences) or "Nothing fails in the last run, and nothing is fixed."
 
 
 def gate_failures(history: History, gate: str) -> list[Trend]:
@@ -64,6 +67,16 @@ def changes(history: History) -> list[Trend]:
 def still_failing(history: History) -> list[Trend]:
     """Return what fails in the last run and also failed before."""
     return _with_status(history, Status.STILL_FAILING)
+
+
+def _not_retested(history: History) -> list[Trend]:
+    """Return what failed when it last had a result, and has none in the last run."""
+    return [trend for trend in _with_status(history, Status.ABSENT, Status.UNKNOWN) if _last_failed(trend)]
+
+
+def _last_failed(trend: Trend) -> bool:
+    verdicts = [point.verdict for point in trend.history if point and point.verdict is not Verdict.UNKNOWN]
+    return verdicts[-1:] == [Verdict.FAIL]
 
 
 def _with_status(history: History, *statuses: Status) -> list[Trend]:

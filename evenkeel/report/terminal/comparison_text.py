@@ -103,7 +103,8 @@ def _blocks(comparison: Comparison, syntax: Syntax) -> list[str]:
     blocks.append(syntax.heading_format.format("Fault by fault"))
     for fault in comparison.faults:
         verdicts = [verdict.value if verdict else "not run" for verdict in fault.verdicts]
-        title = f"{escape(fault.fault)} {escape(fault.title)} ({old_label} {verdicts[0]}, {new_label} {verdicts[1]})"
+        name = escape(", ".join(filter(None, (fault.title, fault.application))))
+        title = f"{escape(fault.fault)} {name} ({old_label} {verdicts[0]}, {new_label} {verdicts[1]})"
         blocks.append(syntax.fault_heading_format.format(title))
         for kind, heading in HEADINGS.items():
             rows = [_cells(row, syntax) for row in fault.rows if row.kind == kind]
@@ -116,12 +117,19 @@ def describe_control_changes(comparison: Comparison, escape: Callable[[str], str
     """Return a sentence that counts the changed controls and findings."""
     old_label, new_label = map(escape, comparison.labels)
     controls, findings = (Counter(c.kind for c in changes) for changes in (comparison.controls, comparison.findings))
-    if not controls and not findings:
-        return f"The controls have the same results in {old_label} and {new_label}."
-    counts = [f"{controls[kind]} {kind}" for kind in CHANGE_KINDS]
+    only = [
+        f"{count(controls[kind], 'control')} only in {label}"
+        for kind, label in (("not run", old_label), ("not run before", new_label))
+        if controls[kind]
+    ]
+    rest = f" Not compared: {', '.join(only)}." if only else ""
+    if not comparison.shared_controls:
+        return f"No control is in both runs.{rest}"
+    if not (controls["worse"] or controls["better"] or findings):
+        return f"The controls that both runs have give the same results in {old_label} and {new_label}.{rest}"
     return (
-        f"From {old_label} to {new_label}: controls {', '.join(counts)}; "
-        f"findings {findings['new']} new, {findings['gone']} gone."
+        f"From {old_label} to {new_label}: controls {controls['worse']} worse, {controls['better']} better; "
+        f"findings {findings['new']} new, {findings['gone']} gone.{rest}"
     )
 
 

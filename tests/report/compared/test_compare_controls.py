@@ -56,9 +56,9 @@ def test_a_control_that_is_neither_worse_nor_better_is_not_listed(before: str, a
     assert not compare_controls([control("APP-01", before)], [control("APP-01", after)]).controls
 
 
-def test_a_control_of_one_run_only_is_new_or_gone() -> None:
+def test_a_control_of_one_run_only_is_neither_new_nor_gone() -> None:
     comparison = compare_controls([control("APP-01", "pass")], [control("APP-02", "fail", ("Deployment a/b", "spec"))])
-    assert [(c.kind, c.control) for c in comparison.controls] == [("gone", "APP-01"), ("new", "APP-02")]
+    assert [(c.kind, c.control) for c in comparison.controls] == [("not run", "APP-01"), ("not run before", "APP-02")]
     assert not comparison.findings, "the control was not part of the earlier run"
 
 
@@ -99,7 +99,7 @@ def test_two_audits_are_compared(directories: list[str]) -> None:
     result = CliRunner().invoke(app, ["compare", *directories])
     assert result.exit_code == 0, result.output
     lines = [" ".join(line.split()) for line in result.output.splitlines()]
-    assert "From monday to tuesday: controls 1 worse, 1 better, 0 new, 0 gone; findings 1 new, 1 gone." in lines
+    assert "From monday to tuesday: controls 1 worse, 1 better; findings 1 new, 1 gone." in lines
     assert lines[lines.index("Controls: worse") + 2] == "APP-02 pass fail Claim of APP-02"
     assert lines[lines.index("Findings: gone") + 2] == (
         "APP-01 Deployment shop/cart spec.replicas spec.replicas is wrong"
@@ -118,12 +118,13 @@ def test_identical_results_are_reported_as_unchanged() -> None:
     same = [control("APP-01", "pass")]
     assert (
         comparison_text.describe_control_changes(compare_controls(same, same))
-        == "The controls have the same results in monday and tuesday."
+        == "The controls that both runs have give the same results in monday and tuesday."
     )
 
 
 def test_malicious_names_are_escaped_in_a_comparison(hostile: Run) -> None:
     empty = audit("empty", *(Control(id=c.id, title="", verdict=Verdict.PASS) for c in hostile.controls))
+    empty.cluster = hostile.cluster
     output = comparison_text.markdown(compare(empty, hostile))
     assert "Findings: new" in output
     for markup in ("<img", "`x`", "[a](", "@all", "\x1b", "\u202e"):
