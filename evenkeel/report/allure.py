@@ -220,6 +220,7 @@ def _environment(run: Run) -> str:
         "Profile": run.profile.name,
         "Timings": run.timings,
         "Evenkeel": run.tool.version,
+        "PrivateText": run.private_text,
     }
     lines = [f"{name}={wording.one_line(value)}" for name, value in facts.items() if value]
     return "".join(f"{json.dumps(line)[1:-1]}\n" for line in lines)  # JSON has the same escapes

@@ -11,7 +11,7 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.base.confidentiality import private_files
+from evenkeel.base.confidentiality import free_text, private_files
 from evenkeel.base.installation.version import own_version
 from evenkeel.base.result.model import Cluster, Origin, Profile, Run, State, Tool, add_seconds, timestamp
 from evenkeel.base.result.verdict import summarize
@@ -84,6 +84,7 @@ class RunWriter:
 
     def save(self, exit_code: int | None = None, *, durable: bool = False) -> None:
         """Summarize the run, and write its tests and run.json, that with `durable` to the disk. Raises `OSError`."""
+        self.run.private_text = free_text.location()
         summarize(self.run, exit_code)
         if self._tests is not None:
             self._tests.write(self.run)

@@ -199,6 +199,8 @@ def test_a_weakness_and_its_generated_test_quote_neither_a_check_nor_a_log(
     Path("terminal.txt").write_text("".join(capfd.readouterr()))
     assert [line for line in (*LOG.splitlines(), "probe failed", "login=") if line not in private_text()] == []
     assert "(AssertionError)" in Path("run", weakness.test_file).read_text()
+    reports = ("run.json", "report.html", "summary.md", "junit.xml", "allure-results/environment.properties")
+    assert [name for name in reports if Path(free_text.location()).stem not in Path("run", name).read_text()] == []
 
 
 def test_an_activity_of_a_users_file_fails_with_the_type_of_its_exception(settings: Settings, tmp_path: Path) -> None:

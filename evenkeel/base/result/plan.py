@@ -132,7 +132,7 @@ class Weakness(Struct, frozen=True, omit_defaults=True):
         Meta(description="for `limit-exceeded`, the seconds in each scenario; null: it did not end"),
     ] = {}
     timeline: Annotated[list[str], Meta(description="what the pods and the calls did in one of its faults")] = []
-    output: Annotated[list[str], Meta(description="the Events and log lines that were new then, redacted")] = []
+    output: Annotated[list[str], Meta(description="the new Events and log lines, or the file with them")] = []
     is_incurable: Annotated[bool, Meta(description="no restart cured it, so its fault was not repeated")] = False
     invariant: Annotated[Invariant | None, Meta(description="the one that it violates; null: a design choice")] = None
 

@@ -123,7 +123,7 @@ class PlanRun:
         self._replanner.unavailable.update(scope.untestable.items())
         self._traffic = PlanTraffic(settings, self.estimates.application)
         self._repairer = Repairer(settings, self._traffic, lambda: self._replanner.remaining_s > 0)
-        output = OutputReader(self._traffic.context) if settings.load_profile().quote_logs else None
+        output = OutputReader(self._traffic.context)
         self._executor = Executor(self._traffic, self._repairer, output)
         self._late_damage = LateDamage(self._repairer)
 
