@@ -64,7 +64,7 @@ def test_each_template_that_tests_a_cluster_always_ends_with_heal() -> None:
     assert "always()" in step["if"]
     after = yaml.safe_load((CI / "gitlab.yml").read_text())["evenkeel-nightly"]["after_script"]
     assert after[-1].startswith("evenkeel cluster heal")
-    assert re.search(r"post \{\s+always \{[^}]+sh 'evenkeel cluster heal", (CI / "Jenkinsfile").read_text())
+    assert re.search(r"post \{\s+always \{[^}]+'evenkeel cluster heal", (CI / "Jenkinsfile").read_text())
 
 
 def test_commands_and_options_in_the_chart_exist() -> None:

@@ -37,13 +37,17 @@ def await_liveness_probes(
     return ""
 
 
-def await_new_pods(run: ExperimentRun) -> None:
-    """Wait until the victims' replacements have started, and count the time for their recovery only from then on."""
+def await_new_pods(run: ExperimentRun) -> bool:
+    """Wait until the victims' replacements have started, and count the time for their recovery only from then on.
+
+    If they don't start, record that in `run`, and return False.
+    """
     timeout_s = container_starts.START_TIMEOUT_S
     if not container_starts.await_replacements(run.context, run.victim.uids, timeout_s, run.monitor.check):
         run.problems.append(NOT_STARTED)
         run.cut_short = True
-        return
+        return False
     shortest_s, longest_s = run.experiment.observe_s
     waited_s = run.clock.now() - run.times.injection_finished
     run.experiment = replace(run.experiment, observe_s=(shortest_s, longest_s + waited_s))
+    return True
