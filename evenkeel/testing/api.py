@@ -25,6 +25,7 @@ from evenkeel.chaos.clients.functions.caller import name_of
 from evenkeel.chaos.clients.functions.read_back import ReadBack
 from evenkeel.chaos.clients.functions.schedule import Schedule
 from evenkeel.chaos.clients.traffic import locustfile as locustfiles
+from evenkeel.chaos.context import container_starts
 from evenkeel.chaos.context.application import pods_of, workloads_of
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -44,6 +45,7 @@ from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.nodes.signals import Signal
 from evenkeel.kube.kubeconfig import contexts
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.prometheus.client import InstantSample
 from evenkeel.kube.rest import Rest
 from evenkeel.testing import aiming, changes, controls, load_outcome
@@ -515,10 +517,30 @@ class Chaos:
         Raises:
             ClusterError: There is no such application, or it can't be read.
         """
-        cluster = self._settings.open_cluster()
-        rest = Rest.for_cluster(cluster)
+        return sum(pod.restarts for pod in self._pods(app))
+
+    def wait_for_container_probes(self, app: str) -> float:
+        """Wait until the kubelet runs every liveness and readiness probe of an application's pods.
+
+        Call this before a fault that may make them fail: in a young pod, a liveness probe waits for its
+        `initialDelaySeconds`. Return the seconds that the slowest probe needs to reach its failure threshold, or 0
+        without probes. The test fails if the pods are not Ready within 5 minutes.
+
+        Args:
+            app: The application, as [KIND/]NAMESPACE/NAME.
+
+        Raises:
+            ClusterError: There is no such application, or it can't be read.
+        """
+        __tracebackhide__ = True
+        if not container_starts.await_liveness_probes(lambda: self._pods(app), container_starts.START_TIMEOUT_S):
+            pytest.fail(f"the pods of {app} are not Ready, so their probes can't be tested; repair them first")
+        return container_starts.slowest_failure_s(self._pods(app))
+
+    def _pods(self, app: str) -> list[Pod]:
+        rest = Rest.for_cluster(self._settings.open_cluster())
         workloads = workloads_of(rest, replace(self._settings, app=app).applications[0])
-        return sum(pod.restarts for workload in workloads for pod in pods_of(rest, workload))
+        return [pod for workload in workloads for pod in pods_of(rest, workload)]
 
     def query(self, promql: str) -> list[InstantSample]:
         """Evaluate a PromQL expression now, and return its series, each with `labels` and a `value`.

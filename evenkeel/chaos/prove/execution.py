@@ -38,7 +38,7 @@ from evenkeel.chaos.experiment.steps import preparation, stop_conditions, unacce
 from evenkeel.chaos.faults.network import dns_failure, edge_filters
 from evenkeel.chaos.history import pod_lives
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.chaos.prove import control_group, coverage, durations, experiments, limits, services
+from evenkeel.chaos.prove import control_group, coverage, durations, experiments, limits, services, starts
 from evenkeel.chaos.prove.durations import FINAL_REFUSAL_S, LONG_BASELINE_S, RESPOND_WITHIN_S, WATCH_S
 from evenkeel.chaos.prove.eviction_wait import EvictionWait
 from evenkeel.chaos.prove.evidence import OutputReader
@@ -141,6 +141,10 @@ class Executor:
             UnmeasuredError: Nothing would measure some of its subjects.
         """
         traffic = self.traffic
+        asked = time.monotonic()
+        if reason := starts.await_liveness_probes(traffic.context, application, fault, remaining_s):
+            raise UnmeasuredError(fault.subjects, reason)
+        remaining_s -= time.monotonic() - asked
         with ExitStack() as stack:
             traffic.keep_sending(application.nodes_of(fault))
             if fault.scenario is None:
@@ -365,6 +369,8 @@ class Executor:
         time.
         """
         fault, block = performance.fault, performance.block
+        if fault.kind is Stage.AWAY_AT_START and not starts.await_new_pods(block.run):
+            return
         block.wait_for_recovery(
             self._eviction_wait(block).poll if performance.application.may_evict_early(fault) else None
         )

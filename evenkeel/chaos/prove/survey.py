@@ -9,6 +9,7 @@ from evenkeel.base.profile import Profile
 from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.matrix import Row, Strength
 from evenkeel.chaos.context.application import DAEMON_SET
+from evenkeel.chaos.context.container_starts import failure_time_s
 from evenkeel.chaos.prove.model import KUBERNETES_API, MAX_TARGETS, Application, Service, ServiceCall
 from evenkeel.kube.objects.cluster import Secret
 from evenkeel.kube.quantities import quantity
@@ -108,7 +109,7 @@ def _service(row: Row, backend: Backend) -> Service:
             volume.persistent_volume_claim or volume.ephemeral or volume.empty_dir or volume.host_path
             for volume in volumes
         ),
-        probes_s=frozenset(probe.period_seconds * probe.failure_threshold + probe.timeout_seconds for probe in probes),
+        probes_s=frozenset(map(failure_time_s, probes)),
         start_s=max((min(pod.lifecycle.startup_s, MAX_STARTUP_S) + pod.owner.min_ready_s for pod in ready), default=0),
         stop_s=max((pod.lifecycle.terminates_after_s for pod in ready), default=0.0),
         eviction_s=max(
