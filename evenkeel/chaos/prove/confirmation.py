@@ -212,9 +212,12 @@ def _as_intermittent(sighting: Sighting, earlier: Weakness) -> Sighting:
 
 
 def _needs_no_repetition(sighting: Sighting) -> bool:
-    """Return whether one fault is enough: the estimate or the rollback agrees with it, or it is clear advice."""
+    """Return whether one fault is enough: the estimate or the rollback agrees with it, or it is clear advice.
+
+    A fault that had to be stopped is not repeated either.
+    """
     is_clear_advice = sighting.weakness.is_advice and not sighting.is_faint
-    return sighting.is_predicted or sighting.is_repeated or is_clear_advice
+    return sighting.is_predicted or sighting.is_repeated or sighting.was_stopped or is_clear_advice
 
 
 def _with_experiments(sighting: Sighting, indexes: Sequence[int]) -> Sighting:

@@ -146,6 +146,7 @@ def _find_subjects(
                     is_inside,
                     other_ports,
                     service.names,
+                    service.replicas > 1,
                 )
                 for target in targets
             ]

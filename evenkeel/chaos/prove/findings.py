@@ -419,7 +419,8 @@ def _with_support(application: Application, trial: Trial, sighting: Sighting) ->
     """Return the sighting with its evidence, and with whether it is incurable or was repeated by the rollback."""
     weakness = replace(sighting.weakness, is_incurable=control_group.is_incurable(trial, application, sighting))
     is_repeated = is_repeated_by_rollback(application, trial, sighting)
-    return evidence.with_evidence(trial, dataclasses.replace(sighting, weakness=weakness, is_repeated=is_repeated))
+    supported = dataclasses.replace(sighting, weakness=weakness, is_repeated=is_repeated, was_stopped=trial.was_stopped)
+    return evidence.with_evidence(trial, supported)
 
 
 def _with_one_culprit(sightings: Sequence[Sighting]) -> list[Sighting]:

@@ -10,14 +10,14 @@ import pytest
 
 from evenkeel.base import profile
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Stage
+from evenkeel.base.result.plan import Stage, WeaknessKind
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.experiment_run import Injection
 from evenkeel.chaos.experiment.steps import unaccepted_outage
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.prove.execution import Executor
 from tests.chaos.prove.applications import application, cell, service
-from tests.chaos.prove.trials import START, Failing, fault, hanging, journey, requests
+from tests.chaos.prove.trials import START, Failing, Rehearsal, fault, hanging, journey, requests, trial
 
 WEB, API, DB = "shop/web", "shop/api", "shop/db"
 SHOP = application(
@@ -69,3 +69,12 @@ def test_an_accepted_outage_stops_nothing():
 def test_neither_a_users_test_nor_a_fault_without_a_limit_is_stopped():
     assert not stops(requests(DB, Failing(1)), settings=Settings(must_survive=True))
     assert not stops(requests(WEB, Failing(1)), planned=fault(Stage.SILENT, f"{WEB}>{DB}"))
+
+
+def test_a_stopped_fault_confirms_its_weakness_without_a_second_outage():
+    shop = application(SHOP.services[DB])
+    run = Rehearsal(shop, Scenario.POD).run(
+        lambda planned: trial(planned, requests(DB, Failing(1, 22)), was_stopped=True)
+    )
+    assert [weakness.kind for weakness in run.findings.weaknesses.confirmed] == [WeaknessKind.LIMIT_EXCEEDED]
+    assert (len(run.faults), run.exit_code) == (1, 1)
