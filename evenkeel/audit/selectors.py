@@ -54,8 +54,9 @@ class PolicyScope:
         snapshots = environments.values()
         unseen = [declared for name, declared in profile.environments.items() if name not in environments]
         stand_ins = len(environments.keys() - profile.environments.keys())
-        unread: list[UnreadPart] = [part for snapshot in snapshots for part in (*snapshot.gaps, *snapshot.problems)]
-        kinds = [by_model(model).name for model in (Service, *POD_SOURCES)]
+        unread: list[UnreadPart] = [gap for snapshot in snapshots for gap in snapshot.gaps]
+        unread += [problem for snapshot in snapshots for problem in snapshot.problems]
+        kinds = ["Service", *(by_model(model).name for model in POD_SOURCES)]
         names = [snapshot.derive(_service_names) for snapshot in snapshots]
         namespaces = {name.partition("/")[0] for own in names for name in own or ()}
         confined = {snapshot.namespace for snapshot in snapshots} - {""}

@@ -208,7 +208,9 @@ class _Clusters:
         """Replace the entry point's objects with gaps if Flux, which also applies their directory, ignores them."""
         objects, result = self._objects[LOCAL], self._results[LOCAL]
         for document in entry_point:
-            if document.location.file in result.ignored and objects.pop((document.group, document.reference), None):
+            identity = (document.group, document.reference)
+            if document.location.file in result.ignored and identity in objects:
+                del objects[identity]
                 gap = document.gap if is_installer(document) else document.own_gap
                 result.gaps.append(gap("Flux ignores its file; audit the cluster, or move the file elsewhere"))
 
