@@ -117,5 +117,5 @@ def _may_have_no_service(result: AuditResult) -> bool:
     return (
         result.exit_code == EXIT_NOTHING_EVALUATED
         and coverage is not None
-        and (coverage.workloads > 0 or coverage.in_baseline)
+        and (coverage.in_baseline or (coverage.workloads > 0 and not coverage.inconclusive_gaps))
     )
