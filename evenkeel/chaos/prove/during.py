@@ -22,6 +22,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.conclusion.disruptions import ObservedRequest
 from evenkeel.chaos.experiment.observation import ObservationPlan
 from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.experiment.steps import policy_match
 from evenkeel.chaos.history.follower import FORBIDDEN, NODES_PATH
 from evenkeel.chaos.prove.estimation import Estimates, estimate
 from evenkeel.chaos.prove.scope import Scope
@@ -55,6 +56,7 @@ def plan(settings: Settings, scope: Scope, *, probe_pods: bool) -> tuple[Observa
         )
     estimates, profile = estimate(settings, scope), settings.load_profile()
     subjects = _find_subjects(estimates, settings, profile, rest, probe_pods=probe_pods, all_chosen=bool(scope.name))
+    policy_match.require_all(settings, profile, estimates.snapshot)
     if any(subject.target.api for subject in subjects):
         raise UsageError("a URL of the API server's service proxy can't be observed; use the service's own URL")
     services = estimates.application.services

@@ -36,7 +36,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.conclusion import grafana, history_file
 from evenkeel.chaos.experiment.runner import UsageError
-from evenkeel.chaos.experiment.steps import preparation
+from evenkeel.chaos.experiment.steps import policy_match, preparation
 from evenkeel.chaos.prove import durations, estimation, health, peak_load, recording, reproducers
 from evenkeel.chaos.prove.confirmation import Weaknesses
 from evenkeel.chaos.prove.dependency_observation import observe_cluster, single_process_services, unknown_calls
@@ -117,6 +117,7 @@ class PlanRun:
         }
         self._set_aside_degraded(services)
         self._check_probed_services()
+        policy_match.require_all(settings, settings.load_profile(), self.estimates.snapshot)
         self._earlier = recording.earlier_results(self.estimates.snapshot, settings)
         advice = rights_advice(settings, scope, self.estimates.application)
         self._replanner = Replanner(settings, deadline, self._earlier, scope.required, advice)

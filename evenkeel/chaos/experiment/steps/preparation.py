@@ -7,7 +7,7 @@ from contextlib import suppress
 
 from msgspec.structs import replace
 
-from evenkeel.base.profile import Profile
+from evenkeel.base.profile import Profile, ProfileError
 from evenkeel.base.result.model import NEEDS_CLUSTER
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.probes import client
@@ -24,7 +24,7 @@ from evenkeel.chaos.context.edges import NamedEdge
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.steps import selection, stop_conditions
+from evenkeel.chaos.experiment.steps import policy_match, selection, stop_conditions
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
@@ -201,6 +201,7 @@ def check(run: ExperimentRun) -> None:
     - The cluster has the capabilities that the fault needs, such as cutting a node's power.
     - The user has permitted the disruption, the account has the API permissions, and the application exists.
     - The fault applies to this cluster. If it does not, or a capability is missing, `run.not_applicable` says why.
+    - The policy's entries for the applications' namespaces match something.
     - The nodes and control-plane pods that the fault needs are healthy, or become so in time.
     - No stop condition in Prometheus, such as a firing alert, is met already.
 
@@ -229,10 +230,13 @@ def check(run: ExperimentRun) -> None:
             raise MissingRightsError(message) if lacks_only_rights else NotStartedError(message)
         if fault.requirements.why_not_applicable is not None:
             run.not_applicable = fault.requirements.why_not_applicable(context)
+        policy_match.require(run.settings, run.profile, {app.namespace for app in context.applications})
         if not run.not_applicable and not cluster.confined_to:
             refusals = preflight.wait_until_healthy(context.needed_state, run.experiment.preflight_timeout_s)
     except RestError as error:
         raise request_failed(run, error) from error
+    except ProfileError as error:
+        raise NotStartedError(f"refused: {error}") from error
     if refusals:
         raise UnhealthyError(str(preflight.RefusedError(refusals)))
     if run.not_applicable:
