@@ -33,10 +33,13 @@ MIN_RECOVERY_TIMEOUT_S = 300.0
 RACE_ROUNDS = 3
 INTERMITTENT_ROUNDS = 5
 _RACES = (Kind.CUT_AT_SHUTDOWN, Kind.FAILED_REQUESTS, Kind.READY_TOO_EARLY)
+LATER_CALLS = 30  # they all miss one bad replica of four once in 5,000 times
+LATER_TIMEOUT_S = 900.0
 CLIENT = "client"
+_PROBES_S = "probes_s"  # the variable for the time that the service's liveness and readiness probes need to fail
 _RESTARTS = (Kind.COUPLED_LIVENESS, Kind.RESTARTS)
+_BY_PROBES = (*_RESTARTS, Kind.COUPLED_READINESS)
 _RECOVERS = f"eventually({CLIENT}.succeeding, within_s={durations.RESPOND_WITHIN_S:.0f})"
-_STAYS_UP = f"consistently({CLIENT}.succeeding, for_s={FLAPPING_S:.0f}, timeout_s={durations.RESPOND_WITHIN_S:.0f})"
 _MODULE_USES = {"os": "os.path.abspath(", "time": "time.sleep("}
 _TEMPLATE = '''\
 """{description}
@@ -155,10 +158,8 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
         hit = application.services[sighting.subject.service]
         return [_call("assert_survives", PROCEDURES[sighting.subject.kind].fault, app=_app(hit))]
     within, after = _assertions(application, sighting)
-    lines = _steps(application, sighting, within)
-    if sighting.watch_s:
-        lines += [f"time.sleep({sighting.watch_s:.0f})  # the damage shows late"]
-    lines += after
+    lines = [*_steps(application, sighting, within), *_late_watch(sighting), *after]
+    lines = [*_await_probes(application, sighting, lines), *lines]
     if sighting.is_faint and sighting.weakness.kind in _RACES and sighting.subject.scenario is Scenario.ROLLOUT:
         lines = [f"for _ in range({RACE_ROUNDS}):  # one rollout may not show this rare failure", *_indented(lines)]
     elif sighting.is_intermittent:
@@ -169,6 +170,31 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
         if name != CLIENT:
             lines = _block(f"chaos.journey({_path(reference)}) as {name}", lines)
     return _with_client(application, sighting, settings, lines)
+
+
+def _await_probes(application: Application, sighting: Sighting, rest: list[str]) -> list[str]:
+    """Return the line that waits for the service's liveness probes to begin, if they can change the test's result.
+
+    In young pods, such a probe neither does its harm nor cures a stuck process. `rest` is the code that follows.
+    """
+    if not (sighting.weakness.kind in _BY_PROBES or durations.meets_liveness_probes(sighting.subject.kind)):
+        return []
+    wait = _call("wait_for_container_probes", _app(application.services[sighting.weakness.service]))
+    return [f"{_PROBES_S} = {wait}" if any(_PROBES_S in line for line in rest) else wait]
+
+
+def _late_watch(sighting: Sighting) -> list[str]:
+    """Return the lines that wait for damage that showed late. It may come later next time, as when a cache expires."""
+    if not sighting.watch_s:
+        return []
+    watch_s = durations.ONSET_FACTOR * sighting.watch_s
+    if sighting.lasts and sighting.requests:
+        return [_RECOVERS, f"{_stays_up(watch_s)}  # the damage shows late"]
+    return [f"time.sleep({watch_s:.0f})  # the damage shows late"]
+
+
+def _stays_up(seconds: float) -> str:
+    return f"consistently({CLIENT}.succeeding, for_s={seconds:.0f}, timeout_s={durations.RESPOND_WITHIN_S:.0f})"
 
 
 def _with_client(application: Application, sighting: Sighting, settings: Settings, lines: list[str]) -> list[str]:
@@ -191,7 +217,8 @@ def _with_client(application: Application, sighting: Sighting, settings: Setting
         client = f"chaos.locust({_path(locustfile)})"
     if sighting.is_stalled:
         # The journey's calls succeeded, but its work was no longer done. So a second run of it checks only new work.
-        later = _block(f"{client} as later", [f"time.sleep({FLAPPING_S:.0f})  # to reach every replica"])
+        enough = f"eventually(lambda: later.succeeded >= {LATER_CALLS}, within_s={LATER_TIMEOUT_S:.0f})"
+        later = _block(f"{client} as later", [f"{enough}  # to reach every replica"])
         return [*_block(f"{client} as {CLIENT}", lines), *later, "assert later.lost == 0"]
     return _block(f"{client} as {CLIENT}", lines)
 
@@ -260,9 +287,10 @@ def _step(application: Application, sighting: Sighting, step: ScenarioStep, rest
             reason = f"# The burst begins {PAUSE_S:.0f} s after the injection began, while responses are still lost."
             return [reason, pause, *rest] if bursts else rest
         case ScenarioStep.HOLD:
-            return [f"time.sleep({_hold_s(sighting, service):.0f})", *rest]
+            return [_hold(sighting, service), *rest]
         case ScenarioStep.AWAIT_RECOVERY if subject.stage is Stage.AWAY_AT_START:  # the new pod need not become Ready
-            return [f"time.sleep({durations.start_timeout_s(service):.0f})", "fault.stop()", *rest]
+            attempt = f"time.sleep({durations.start_timeout_s(service):.0f})  # while it tries to start"
+            return ["fault.wait_for_new_pods()", attempt, "fault.stop()", *rest]
         case ScenarioStep.AWAIT_RECOVERY:
             return [_recovery(subject.kind, service), *rest]
         case ScenarioStep.AWAIT_RESPONSES:
@@ -292,14 +320,24 @@ def _fault(application: Application, subject: Subject, **options: bool) -> str:
     return _call("fault", procedure.fault, app=apps, target=procedure.variant, **options)
 
 
-def _hold_s(sighting: Sighting, caller: Service) -> float:
-    """Return for how many seconds the test keeps a fault on calls in place."""
+def _hold(sighting: Sighting, caller: Service) -> str:
+    """Return the line that keeps a fault on calls in place.
+
+    If a probe of the container does the harm, the fault outlasts the probes that the pods have when the test runs.
+    """
     kind = sighting.weakness.kind
     if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK) and sighting.subject.stage is Stage.SILENT:
-        return durations.MIN_HOLD_S  # later requests may queue behind calls that do time out
+        return f"time.sleep({durations.MIN_HOLD_S:.0f})"  # later requests may queue behind calls that do time out
     # A container that its liveness probe kills needs time to stop before the restart shows.
     stop_s = caller.stop_s if kind is Kind.COUPLED_LIVENESS else 0.0
-    return max(sighting.hold_s, durations.hold_s(caller, sighting.subject.kind) + stop_s)
+    hold_s = f"{max(sighting.hold_s, durations.hold_s(caller, sighting.subject.kind) + stop_s):.0f}"
+    # The loss of responses ends by itself.
+    if kind in _BY_PROBES and sighting.subject.stage is not Stage.LOST_RESPONSES:
+        cache_s = durations.DNS_CACHE_S if sighting.subject.stage is Stage.DNS else 0.0
+        hold_s = f"max({hold_s}, {_PROBES_S} + {cache_s + durations.PROBE_MARGIN_S + stop_s:.0f})"
+    if kind in _RESTARTS and not _is_restart_of_other(sighting):
+        return f"consistently(lambda: fault.restarts == 0, for_s={hold_s})"
+    return f"time.sleep({hold_s})"
 
 
 def _recovery(fault: Scenario | Stage, service: Service) -> str:
@@ -326,13 +364,14 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
     if sighting.is_stalled:
         return [], [_RECOVERS, f"time.sleep({durations.RESPOND_WITHIN_S:.0f})  # for reconnecting"]
     if sighting.lasts and sighting.requests and sighting.requests.is_flapping:
-        return [], [_RECOVERS, f"{_STAYS_UP}  # on every replica"]
+        return [], [_RECOVERS, f"{_stays_up(FLAPPING_S)}  # on every replica"]
     if sighting.lasts:
         return [], ([_RECOVERS] if sighting.requests else [])  # the `with` statement itself waits for Ready pods
     if kind is Kind.WORK_LOST:
         return [], ["assert client.lost == 0"]
     if _is_restart_of_other(sighting):
-        return [], [f"time.sleep({durations.WATCH_S:.0f})", f"assert {_call('restarts', _app(service))} == restarts"]
+        watch_s = f"{_PROBES_S} + {durations.WATCH_S + service.stop_s:.0f}"
+        return [], [f"consistently(lambda: {_call('restarts', _app(service))} == restarts, for_s={watch_s})"]
     if kind in _RESTARTS:
         return [], ["assert fault.restarts == 0"]
     if kind is Kind.COUPLED_START:
@@ -349,5 +388,5 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
         return [_recovery(subject.kind, service), _RECOVERS], [f"assert client.failed == 0{or_short}"]
     if kind is Kind.READY_TOO_EARLY and (subject.scenario is Scenario.POD or service.replicas < 2):
         waits = [_recovery(subject.kind, service), f"time.sleep({durations.PROPAGATION_S:.0f})"]
-        return [*waits, "assert client.succeeding()"], []
+        return [*waits, _stays_up(durations.WATCH_S)], []
     return [], [_RECOVERS, "assert client.failed == 0"]

@@ -31,7 +31,7 @@ from tests.chaos.prove.trials import Failing, fault, journey, old_pod, requests,
 WEB, DB = "shop/web", "shop/db"
 SHOP = application(service(WEB, replicas=2), service(DB), calls=f"{WEB}>{DB}")
 PAGE = requests(WEB)
-MAX_LINES = 25
+MAX_LINES = 27
 EVIDENCE = "39 of 142 requests GET / (kept alive) failed (status 503), until 9 s after a new pod was Ready"
 
 
@@ -58,7 +58,8 @@ def test_each_weakness_gets_a_short_test_that_fits_the_public_api(of: FaultKind)
             assert imported <= {"evenkeel.testing", "os", "time"}, text
             assert len(text.splitlines()) <= MAX_LINES, text
             names = [node for node in ast.walk(tree) if isinstance(node, ast.Name)]
-            bound = {"chaos", "Chaos", "eventually", *imported, *(n.id for n in names if isinstance(n.ctx, ast.Store))}
+            api = {alias.name for node in tree.body if isinstance(node, ast.ImportFrom) for alias in node.names}
+            bound = {"chaos", "max", *api, *imported, *(n.id for n in names if isinstance(n.ctx, ast.Store))}
             assert {node.id for node in names} <= bound, text
             for name, call in calls_of_chaos(tree):
                 named = {str(keyword.arg): keyword.value for keyword in call.keywords}
@@ -123,7 +124,24 @@ def test_a_few_successes_do_not_pass_the_test_of_one_bad_replica(is_flapping: bo
 def test_a_silence_lasts_well_beyond_the_time_that_it_took_to_harm_a_pod() -> None:
     silence = trial(fault(Stage.SILENT, f"{WEB}>{DB}"), PAGE, pods=[old_pod(WEB, unready=[24])])
     [sighting] = diagnose(silence, SHOP)
-    assert "time.sleep(36)" in reproducers.source(SHOP, sighting, Settings())
+    assert "time.sleep(max(36, probes_s + 3))" in reproducers.source(SHOP, sighting, Settings())
+
+
+@pytest.mark.parametrize("of", [Stage.SILENT, Stage.SLOW, Stage.DNS, Stage.GONE])
+@pytest.mark.parametrize("kind", [WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS, WeaknessKind.COUPLED_READINESS])
+def test_the_test_of_a_probe_injects_only_once_the_probe_runs(kind: WeaknessKind, of: Stage) -> None:
+    text = source(kind, of, requests=PAGE)
+    assert text.index('chaos.wait_for_container_probes("deployment/shop/web")') < text.index("chaos.fault(")
+
+
+def test_a_new_pod_gets_its_time_without_the_dependency_only_once_it_has_started() -> None:
+    text = source(WeaknessKind.NO_RECOVERY, Stage.AWAY_AT_START, requests=PAGE, lasts=True)
+    assert text.index("fault.wait_for_new_pods()") < text.rindex("time.sleep(") < text.index("fault.stop()")
+
+
+def test_damage_that_showed_late_is_watched_for_beyond_that_time() -> None:
+    text = source(WeaknessKind.NO_RECOVERY, Stage.GONE, requests=PAGE, lasts=True, watch_s=40)
+    assert "consistently(client.succeeding, for_s=60," in text
 
 
 @pytest.mark.parametrize("proof_s", [0.5, 4.8])

@@ -162,8 +162,8 @@ def test_a_signal_to_the_whole_group_arrives_only_once(job):
     assert signals_after(job, lambda: os.killpg(job.shell.pid, signal.SIGTERM)) == 1
 
 
-def cancel_during_injection(job: Job, api: FakeApi) -> threading.Event:
-    """Cancel the job when the fault's request arrives, and answer that only after the run has noticed."""
+def cancel_during(job: Job, api: FakeApi, request: str) -> threading.Event:
+    """Cancel the job when `request` arrives, and answer that only after the run has noticed."""
     noticed = threading.Event()
 
     def cancel() -> None:
@@ -171,12 +171,12 @@ def cancel_during_injection(job: Job, api: FakeApi) -> threading.Event:
         if wait_until(lambda: "Stopping" in (job.folder / "log").read_text(), 20):
             noticed.set()
 
-    api.before_request[KILLED] = cancel
+    api.before_request[request] = cancel
     return noticed
 
 
 def test_cancelled_prove_injects_no_further_fault(job, api, quick):
-    noticed = cancel_during_injection(job, api)
+    noticed = cancel_during(job, api, KILLED)
     faults = ("--fault=pod-kill", "--fault=node-drain", f"--app-url={api.url}/orders", "--run-dir=run")
     job.start(python("-c", COMMAND_LINE, quick, "prove", *faults, *cluster_options(api, job.folder)))
     job.wait_for(lambda: noticed.is_set() and not job.processes())
@@ -184,8 +184,16 @@ def test_cancelled_prove_injects_no_further_fault(job, api, quick):
     assert job.is_rolled_back()
 
 
+def test_cancelled_run_does_not_go_on_to_its_faults(job, api, quick):
+    noticed = cancel_during(job, api, "GET /api/v1/nodes")
+    options = ("--cluster=kubeconfig", "--run-dir=run", *cluster_options(api, job.folder))
+    job.start(python("-c", COMMAND_LINE, quick, "run", *options))
+    job.wait_for(lambda: noticed.is_set() and not job.processes())
+    assert not api.changed
+
+
 def test_cancelled_chaos_run_is_interrupted_and_rolled_back(job, api, quick):
-    noticed = cancel_during_injection(job, api)
+    noticed = cancel_during(job, api, KILLED)
     chaos = Path(sys.executable).with_name("chaos")
     job.start(
         f"{chaos} --no-version-check --no-log-file run {quick / 'pod-kill.yaml'}",
