@@ -39,7 +39,10 @@ def inject(kind: Cluster, fault: str, directory: Path) -> dict[str, Any]:
     before = killing.steady(kind)
     name, _, target = fault.partition(":")
     command = ["prove", "--fault", name, "--target", target, "--cluster=kind", f"--context={kind.context}"]
-    command += ["--allow-disruption", "--accept-outage", "--run-dir", str(directory), "--output=json"]
+    policy = directory / "policy.yaml"  # for a kind cluster that Evenkeel did not create
+    policy.write_text("disruption: {disposable_data: ['*/*']}")
+    command += ["--allow-disruption", "--accept-outage", f"--policy={policy}", f"--run-dir={directory / 'run'}"]
+    command += ["--output=json"]
     done = subprocess.run([sys.executable, "-m", "evenkeel", *command], capture_output=True, text=True, check=False)
     results: list[dict[str, Any]] = json.loads(done.stdout)
     [result] = results

@@ -12,6 +12,8 @@ from enum import StrEnum, auto
 from http import HTTPStatus
 from typing import NamedTuple, TypeVar
 
+from msgspec.structs import replace
+
 from evenkeel.base.profile import matches_any_glob
 from evenkeel.chaos.safety import overlap, pod_data, run_namespace
 from evenkeel.chaos.safety.blast_radius import Effect, Footprint
@@ -32,7 +34,7 @@ from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.model.software import replication
 
 _RELIABLE_FINALIZERS = frozenset({"batch.kubernetes.io/job-tracking", "foregroundDeletion", "orphan"})
-_DELETIONS = (Effect.STOPPED, Effect.DELETED)
+DELETIONS = (Effect.STOPPED, Effect.DELETED)
 _Object = TypeVar("_Object", bound=Object)
 
 
@@ -96,7 +98,7 @@ def refusals(
     found: list[Refusal] = []
     for owner, members in sorted(workloads.items()):
         ended = [pod for pod in members if any(_ends(footprint, pod) for footprint in footprints)]
-        deleted = [pod for pod in ended if any(_effect(footprint, pod) in _DELETIONS for footprint in footprints)]
+        deleted = [pod for pod in ended if any(_effect(footprint, pod) in DELETIONS for footprint in footprints)]
         if not ended:
             continue
         if lost := _never_replaced(owner, ended, deleted):
@@ -125,7 +127,7 @@ def _effect(footprint: Footprint, pod: Pod) -> Effect:
         return Effect.RESTARTED if has_probe else Effect.NONE
     # The pod of a DaemonSet stays on a drained or failed node.
     stays = _Owner.of(pod).kind == "DaemonSet" and pod.metadata.uid not in footprint.uids
-    return Effect.RESTARTED if stays and footprint.effect in _DELETIONS else footprint.effect
+    return Effect.RESTARTED if stays and footprint.effect in DELETIONS else footprint.effect
 
 
 def _ends(footprint: Footprint, pod: Pod) -> bool:
@@ -205,46 +207,60 @@ def _erased(
         return
     workload = _as_workload(rest, owner, started[0])
     data = pod_data.at_risk(workload, is_deleted=bool(deleted))
-    if data is None or loss < data.erased_by or workload.annotations.get(replication.STATE_ANNOTATION) == "none":
+    if data is None or loss < data.erased_by:
         return
-    if loss is Loss.SOME_PODS and _has_other_copies(rest, owner, workload, ended):
+    workload = _with_declarations(rest, owner, workload, started[0])
+    if workload.annotations.get(replication.STATE_ANNOTATION) == "none":
+        return
+    if data.erased_by is Loss.ONLY_POD and _is_autoscaled(rest, owner):
+        return
+    if loss is Loss.SOME_PODS and _has_other_copies(workload, ended):
         return
     observed = f"the fault may erase the only copy of its data: {data.evidence}"
     yield Irreversible(str(owner), observed, _declaration(owner), Harm.ERASES_DATA)
 
 
-def _has_other_copies(rest: Rest, owner: _Owner, workload: Workload, ended: Sequence[Pod]) -> bool:
+def _is_autoscaled(rest: Rest, owner: _Owner) -> bool:
+    """Return whether an autoscaler adds and removes the workload's pods, which are then meant to be replaceable."""
+    path = resource_path("autoscaling/v2/horizontalpodautoscalers", owner.namespace)
+    return any(
+        (scaler.target.kind, scaler.target.name) == (owner.kind, owner.name) and scaler.max_replicas > 1
+        for scaler in rest.readable_items(path, HorizontalPodAutoscaler)
+    )
+
+
+def _has_other_copies(workload: Workload, ended: Sequence[Pod]) -> bool:
     """Return whether the other pods have the data. A primary that restarts empty makes its replicas empty too."""
-    read = (_read(rest, "configmaps", owner.namespace, name, ConfigMap) for name in config_map_names(workload))
-    objects = {**workload.snapshot.objects, ConfigMap: [config_map for config_map in read if config_map]}
-    workload = Workload(Snapshot(objects, source="live"), workload.object)
-    loses_primary = replication.has_primary(workload) and any(pod.name == f"{owner.name}-0" for pod in ended)
+    loses_primary = replication.has_primary(workload) and any(pod.name == f"{workload.name}-0" for pod in ended)
     return replication.has_copies(workload) and not loses_primary
 
 
 def _as_workload(rest: Rest, owner: _Owner, pod: Pod) -> Workload:
-    """Return the owner with what `pod` really runs as its template. What the account can't read is no evidence."""
+    """Return the owner as the model sees a workload, with what `pod` really runs as its template."""
+    metadata = Metadata(name=owner.name, namespace=owner.namespace)
+    spec = StatefulSetSpec(template=PodTemplate(metadata=pod.metadata, spec=pod.spec))
+    has_ports = any(container.ports for container in (pod.spec.containers or ())[:1])
+    services = [] if has_ports else rest.readable_items(resource_path("services", owner.namespace), Service)
+    return Workload(
+        Snapshot({Service: services}, source="live"), StatefulSet(kind=owner.kind, metadata=metadata, spec=spec)
+    )
+
+
+def _with_declarations(rest: Rest, owner: _Owner, workload: Workload, pod: Pod) -> Workload:
+    """Add the workload's annotations, operator and ConfigMaps. What the account can't read is no evidence."""
     found: Object | None = None
     if owner.kind in ("Deployment", "StatefulSet", "DaemonSet"):
         found = _read(rest, f"apps/v1/{owner.kind.lower()}s", owner.namespace, owner.name, Object)
     elif owner.kind not in ("ReplicaSet", "ReplicationController", "Rollout"):
         found = pod  # whose controller is an operator
-    metadata = Metadata(
-        name=owner.name,
-        namespace=owner.namespace,
+    metadata = replace(
+        workload.object.metadata,
         annotations=pod.annotations | (found.annotations if found else {}),
         owner_references=found.metadata.owner_references if found else None,
     )
-    template = PodTemplate(metadata=pod.metadata, spec=pod.spec)
-    scalers = resource_path("autoscaling/v2/horizontalpodautoscalers", owner.namespace)
-    objects: dict[type[Object], Sequence[Object]] = {
-        Service: rest.readable_items(resource_path("services", owner.namespace), Service),
-        HorizontalPodAutoscaler: [
-            scaler for scaler in rest.readable_items(scalers, HorizontalPodAutoscaler) if scaler.spec.max_replicas > 1
-        ],
-    }
-    view = StatefulSet(kind=owner.kind, metadata=metadata, spec=StatefulSetSpec(template=template))
-    return Workload(Snapshot(objects, source="live"), view)
+    read = (_read(rest, "configmaps", owner.namespace, name, ConfigMap) for name in config_map_names(workload))
+    objects = {**workload.snapshot.objects, ConfigMap: [config_map for config_map in read if config_map]}
+    return Workload(Snapshot(objects, source="live"), replace(workload.object, metadata=metadata))
 
 
 def _read(rest: Rest, kind: str, namespace: str, name: str, model: type[_Object]) -> _Object | None:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from enum import IntEnum
+from pathlib import PurePosixPath
 from typing import NamedTuple
 
 from evenkeel.kube.objects.pod import Container
@@ -16,13 +17,13 @@ from evenkeel.kube.snapshot.views.software import is_idle, program_name
 from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.model.software.catalogue import names_data_store, product_of
 from evenkeel.model.software.replication import DATA_PATH, program_state_sign
-from evenkeel.model.software.state import data_beside_volume
 from evenkeel.model.software.traits import Trait, has_trait
 
 _SCRATCH_PATH = re.compile(
     r"^/(etc|dev|proc|sys|(var/)?run)(/|$)|[/._-](te?mp|cache|logs?|conf(ig)?|certs?|secrets?|sock(ets?)?)(/|$)"
 )
 _EXECUTABLE = re.compile(r"(?:^|[;&|\n]|\bexec |sh -\w*c )\s*(?:exec )?(?:\S*/)?([\w.-]+)")
+_DIRECTORY_SETTING = "--dir|--data-?dir|--dbpath|PGDATA"
 _NO_SNAPSHOTS = re.compile(r"""--save\s+(''|""|--|$)""")  # of Redis
 _APPENDS = re.compile(r"--appendonly\s+\W?yes")
 
@@ -58,13 +59,14 @@ def _at_risk(workload: Workload, is_deleted: bool) -> Iterator[Data]:
 
     stores = list(map(_store, containers))
     saved = {store for store, of_container in zip(stores, directories, strict=True) if of_container.kept}
-    for container, store in zip(containers, stores, strict=True):
+    for container, store, (kept, _) in zip(containers, stores, directories, strict=True):
         loss = Loss.SOME_PODS if container is main else Loss.ALL_PODS
         if store and (store not in saved or _saves_nothing(container)):
             yield Data(loss, f"it runs {store}, which saves to no volume that outlasts the fault")
-        product = product_of(program_name(container))
-        if is_deleted and product and (path := data_beside_volume(workload, container, product)):
-            yield Data(loss, f"{path} is on no persistent volume")
+        elif (
+            store and kept and (path := _data_directory(container)) and not any(_overlap(path, mount) for mount in kept)
+        ):
+            yield Data(loss, f"it runs {store}, and {path} is on no volume that outlasts the fault")
 
     if any(of_container.kept for of_container in directories):
         return
@@ -74,8 +76,7 @@ def _at_risk(workload: Workload, is_deleted: bool) -> Iterator[Data]:
         yield Data(Loss.ALL_PODS, f"{erased[0]} is deleted with the pod")
     if workload.kind == "StatefulSet":
         yield Data(Loss.ALL_PODS_AT_ONCE, "its pods have identities, but no persistent volume")
-    # Like an autoscaler, a DaemonSet declares that pods come and go.
-    if workload.kind != "DaemonSet" and workload.autoscaler is None:
+    if workload.kind != "DaemonSet":  # whose pods come and go with the nodes
         yield Data(Loss.ONLY_POD, "its only pod may keep data in memory")
 
 
@@ -110,6 +111,22 @@ def _store(container: Container) -> str:
         if names_data_store(name):
             return name
     return ""
+
+
+def _data_directory(container: Container) -> str:
+    """Return the data directory that a flag or a variable sets, or else that of an official image, if any."""
+    product = product_of(program_name(container))
+    names = "|".join(filter(None, (_DIRECTORY_SETTING, product and product.data_dir_setting)))
+    settings = " ".join([*container.command_words, *(f"{item.name}={item.value}" for item in container.env or ())])
+    if match := re.search(rf"""(?<!\S)(?:{names})[= ]["']?(?P<path>/[\w./-]*)?""", settings):
+        return match["path"] or ""
+    is_official = container.image.partition("@")[0].rpartition("/")[0].rpartition("/")[2] in ("", "library")
+    return product.data_dirs.get(program_name(container), "") if product and is_official else ""
+
+
+def _overlap(first: str, second: str) -> bool:
+    paths = PurePosixPath(first), PurePosixPath(second)
+    return paths[0].is_relative_to(paths[1]) or paths[1].is_relative_to(paths[0])
 
 
 def _saves_nothing(container: Container) -> bool:

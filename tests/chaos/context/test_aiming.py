@@ -149,7 +149,7 @@ def test_the_named_pod_is_killed(api: FakeApi, chaos: Chaos) -> None:
         ("pod-kill", {"on": "pod/web-2"}, "default/web-2 does not exist"),
         ("pod-kill", {"on": "pod/web-9", "app": "reference/web"}, "reference/web-9 does not exist"),
         ("pod-kill", {"on": "pod/shop/bare", "app": "reference/web"}, "not a Ready pod of"),
-        ("pod-kill", {"on": "pod/shop/bare"}, "--accept-outage"),
+        ("pod-kill", {"on": "pod/shop/bare"}, "no controller"),
         ("pod-kill", {"on": "pod/kube-system/etcd-master-1"}, "control-plane pod"),
         ("node-drain", {"on": "node/worker-9"}, "does not exist"),
         ("node-drain", {"on": "node/worker-1", "target": "blocked"}, "no PodDisruptionBudget"),
@@ -180,6 +180,10 @@ def test_an_unknown_operator_is_healthy_only_with_all_its_pods(api: FakeApi, set
     add_pod(api, "db-0", owner)
     add_pod(api, "db-1", owner)
     add_pod(api, "unrelated")
+    for name in ("db-0", "db-1"):
+        api.objects[f"/api/v1/namespaces/shop/pods/{name}"]["metadata"]["annotations"] = {
+            "evenkeel.dev/state": "replicated"
+        }
     found = aiming.arguments("pod-kill", settings, on="pod/shop/db-1", app=None, target="", run_names_app=False)
     run = open_run(replace(settings, **found), "pod-kill", found["on"])
     assert (refused_objects(run), run.context.health_problems()) == ([], [])

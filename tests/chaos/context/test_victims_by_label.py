@@ -87,7 +87,7 @@ def test_a_pod_that_may_not_come_back_is_protected_despite_consent(
 
 
 def test_every_owner_needs_consent_and_must_recover(api: FakeApi, settings: Settings) -> None:
-    add_pod(api, "writer", "example.com/Vertex")
+    add_pod(api, "writer", "example.com/Vertex")["metadata"]["annotations"] = {"evenkeel.dev/state": "none"}
     run = aimed(settings, ALL)
     assert victims(run) == ("web-1", "web-2", "writer")
     assert (refused_objects(run), run.context.health_problems()) == (["Vertex reference/writer (1 Ready pod)"], [])

@@ -89,6 +89,7 @@ spec:
 def write_policy(directory: Path, cases: Collection[str], *, node_pods: bool) -> Path:
     """Write what no default can know: the requests and the journeys of the owners."""
     policy: dict[str, object] = {"extends": "lab", "budgets": {"F-01": {"app": LIMIT_S}, "F-26": {"app": LIMIT_S}}}
+    policy["disruption"] = {"disposable_data": [f"{NAMESPACE}/*"]}
     if node_pods:
         policy["nodes"] = {"shell": "pod"}
     policy["probes"] = {

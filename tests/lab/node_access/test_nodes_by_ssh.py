@@ -37,7 +37,10 @@ def profile(lab: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path
     with ssh.served(lab, folder) as command, power_commands.served(lab, folder):
         file = folder / "machines.yaml"
         nodes = {"shell": "ssh", "ssh": command, "power": power}
-        file.write_text(yaml.safe_dump({"extends": "lab", "budgets": BUDGETS, "nodes": nodes}))
+        disruption = {"namespaces": ["kube-system"], "disposable_data": ["*/*"]}
+        file.write_text(
+            yaml.safe_dump({"extends": "lab", "budgets": BUDGETS, "nodes": nodes, "disruption": disruption})
+        )
         yield file
 
 

@@ -39,7 +39,12 @@ class BlastRadius(msgspec.Struct, frozen=True):
 
 
 def blast_radius(
-    context: ExperimentContext, fault: Fault, victim: Victim, disposable_data: Sequence[str] = ()
+    context: ExperimentContext,
+    fault: Fault,
+    victim: Victim,
+    disposable_data: Sequence[str] = (),
+    *,
+    is_recheck: bool = False,
 ) -> BlastRadius:
     """Return the blast radius of `fault` on `victim`, combined with the faults of the other open blocks.
 
@@ -56,14 +61,18 @@ def blast_radius(
             footprints = fault.disruption.worst_case(context, victim) if fault.disruption.may_delete_pods else []
             worst = of_footprints(context, footprints, disposable_data)
             return BlastRadius(error=str(error), irreversible=worst.irreversible)
-        return of_footprints(context, footprints, disposable_data)
+        return of_footprints(context, footprints, disposable_data, is_recheck=is_recheck)
     except RestError as error:
         advice = "nothing is injected until its pods can be checked; see to that error, and run the fault again"
         return BlastRadius(error=str(error), irreversible=[Refusal(UNKNOWN_RADIUS, str(error), advice)])
 
 
 def of_footprints(
-    context: ExperimentContext, footprints: Sequence[Footprint], disposable_data: Sequence[str] = ()
+    context: ExperimentContext,
+    footprints: Sequence[Footprint],
+    disposable_data: Sequence[str] = (),
+    *,
+    is_recheck: bool = False,
 ) -> BlastRadius:
     """Return the blast radius of losing the pods in `footprints`, whether a fault or a repair deletes them.
 
@@ -87,10 +96,16 @@ def of_footprints(
     refused = []
     if not context.cluster.disposable:
         refused = irreversible.refusals(context.rest, footprints, pods, others, disposable_data)
-    refused = refused or staged_updates.refusals(context.rest, unchecked) or cordons.refusals(context, unchecked)
+    refused = refused or staged_updates.refusals(context.rest, unchecked)
+    doubt = ""
+    try:
+        refused = refused or cordons.refusals(context, unchecked, is_recheck=is_recheck)
+    except cordons.UncheckedError as error:  # a Pending pod costs only time, so the user may accept it
+        doubt = str(error)
     under_test = [target.app for target in targeted(context)]
     return BlastRadius(
         read_affected(context.rest, footprints, others, confined=confined, under_test=under_test),
+        error=doubt,
         footprints=footprints,
         irreversible=refused,
     )
@@ -98,6 +113,7 @@ def of_footprints(
 
 def _may_replace(footprints: Sequence[Footprint], pod: Pod) -> bool:
     """Return whether a fault with these footprints may cause `pod` to be deleted and replaced."""
+    footprints = [footprint for footprint in footprints if footprint.effect in irreversible.DELETIONS]
     # The pod of a DaemonSet stays on a drained or failed node, so only a fault on the pod itself replaces it.
     if pod.controller is not None and pod.controller.kind == "DaemonSet":
         return any(pod.metadata.uid in footprint.uids for footprint in footprints)

@@ -22,8 +22,9 @@ from msgspec.structs import replace
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.faults.changes import revision_history, stale_pods
 from evenkeel.chaos.faults.pods.revisions import kept_pods
-from evenkeel.chaos.safety import overlap, staged_updates
-from evenkeel.chaos.safety.blast_radius import read_pods
+from evenkeel.chaos.safety import irreversible, overlap, staged_updates
+from evenkeel.chaos.safety.blast_radius import Footprint, read_pods
+from evenkeel.chaos.safety.preflight import Refusal
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError, RollbackError, rollback_action
 from evenkeel.chaos.safety.state import refuse_foreign
 from evenkeel.kube.clusters.cluster import Cluster
@@ -152,12 +153,14 @@ def undo(
     edit_file: str,
     revisions: Sequence[str] | None = None,
     accept_outage: bool = False,
+    disposable_data: Sequence[str] = (),
 ) -> None:
     """Undo the edit that is saved in `edit_file`, and replace the pods that still have the patched values.
 
     The object at `path` is restored only if it still has this `uid`. `revisions` are the UIDs of a workload's revisions
     before the edit. If they are given, the revision that the edit added is deleted. `accept_outage` allows the deletion
-    of a workload's only Ready pod. The file is emptied once a retry could achieve nothing more.
+    of a workload's only Ready pod, and `disposable_data` is the policy's list of that name. The file is emptied once a
+    retry could achieve nothing more.
 
     Raises:
         IncompleteRollbackError: The object is restored, but some pods keep the patched values.
@@ -189,24 +192,40 @@ def undo(
                 container_ids = stale_pods.consumers(rest, current)
                 started_since_edit = [pod for pod, ids in container_ids.items() if ids != edit.consumers.get(pod)]
                 edit = _noted(file, replace(edit, stale=started_since_edit))
-            _replace_consumers(rest, stale_pods.namespace_of(current), edit, accept_outage)
+            _replace_consumers(cluster, stale_pods.namespace_of(current), edit, accept_outage, disposable_data)
     except IncompleteRollbackError:
         os.truncate(file, 0)
         raise
     os.truncate(file, 0)  # this also works on a full disk
 
 
-def _replace_consumers(rest: Rest, namespace: str, edit: Edit, accept_outage: bool) -> None:
+def _replace_consumers(
+    cluster: Cluster, namespace: str, edit: Edit, accept_outage: bool, disposable_data: Sequence[str]
+) -> None:
     """Replace the pods that started while the edit was in place (`edit.stale`), and so have the patched value.
 
-    A pod is left alone if the strategy OnDelete keeps it on an old revision, because its replacement would get another
-    revision. Raises `IncompleteRollbackError` if some pods must keep the patched value.
+    A pod is left alone if its deletion can't be undone, or if the strategy OnDelete keeps it on an old revision. Raises
+    `IncompleteRollbackError` if some pods must keep the patched value.
     """
-    stale = [pod for pod in read_pods(rest, namespace) if pod.metadata.uid in (edit.stale or ())]
-    replaceable = [pod.metadata.uid for pod in stale if not staged_updates.refusals(rest, [pod])]
+    rest = Rest.for_cluster(cluster)
+    pods = read_pods(rest, namespace)
+    stale = [pod for pod in pods if pod.metadata.uid in (edit.stale or ())]
+
+    def refusals(pod: Pod) -> list[Refusal]:
+        siblings = [
+            other.metadata.uid
+            for other in stale
+            if other is pod or (pod.controller and other.controller == pod.controller)
+        ]
+        footprint = Footprint(uids=siblings, max_pods=1)
+        found = [] if cluster.disposable else irreversible.refusals(rest, [footprint], pods, (), disposable_data)
+        return found or staged_updates.refusals(rest, [pod])
+
+    held_back = {pod.metadata.uid: refusals(pod) for pod in stale}
+    replaceable = [uid for uid, refused in held_back.items() if not refused]
     stale_pods.replace(rest, namespace, replaceable, edit.unready, accept_outage=accept_outage)
-    if held_back := staged_updates.refusals(rest, stale):
-        raise IncompleteRollbackError(f"the patched value is still in {'; '.join(map(str, held_back))}")
+    if reasons := dict.fromkeys(str(refusal) for refused in held_back.values() for refusal in refused):
+        raise IncompleteRollbackError(f"the patched value is still in {'; '.join(reasons)}")
 
 
 def _restore(rest: Rest, path: str, current: Manifest, edit: Edit) -> None:
