@@ -301,7 +301,12 @@ class Chaos:
         settings = self._settings_with(app=app or (named.workload and (named.workload,)))
         settings = changes.with_applications(settings, named, names_app=app is not None or self._run_names_app())
         fault = Patch(
-            named, patch, settings.open_cluster().confined_to, stuck=stuck, accept_outage=settings.accept_outage
+            named,
+            patch,
+            settings.open_cluster().confined_to,
+            stuck=stuck,
+            accept_outage=settings.accept_outage,
+            disposable_data=settings.load_profile().disruption.disposable_data,
         )
         return self._block(runner.experiment_of(fault), fault, settings)
 

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from tests.chaos import own_files
 from tests.chaos.fake_api import PODS, FakeApi
 
 STATEFUL_SET = "/apis/apps/v1/namespaces/reference/statefulsets/web"
@@ -35,6 +36,7 @@ def test_a_pod_that_on_delete_holds_back_is_not_replaced_despite_consent(
         Path(fault).write_text(json.dumps({"title": "own", "description": "own", "method": method}))
     run_revision(api, revision)
     settings = replace(settings, app="statefulset/reference/web", accept_outage=True)
+    settings = own_files.with_disposable_data(settings, tmp_path)
     assert bool(runner.plan(fault, settings).refusals) == is_refused
 
 

@@ -129,13 +129,15 @@ def _require_own_rollback(run: ExperimentRun, rollback: Rollback) -> None:
 def recheck(run: ExperimentRun) -> None:
     """Raise `RefusedError` if the chosen victim must not be hit any more."""
     if run.fault.requirements.setup is None:  # otherwise the victim is the fault's own object
-        _accept(run, run.victim)
+        _accept(run, run.victim, is_recheck=True)
 
 
-def _accept(run: ExperimentRun, victim: Victim) -> None:
+def _accept(run: ExperimentRun, victim: Victim, *, is_recheck: bool = False) -> None:
     """Make `victim` the run's victim, and record its blast radius. Raises `RefusedError` if it must not be hit."""
     selection.require_labels(run.context, victim)
-    radius = consent.blast_radius(run.context, run.fault, victim, run.profile.disruption.disposable_data)
+    radius = consent.blast_radius(
+        run.context, run.fault, victim, run.profile.disruption.disposable_data, is_recheck=is_recheck
+    )
     if refused := refusals(run, victim, radius):
         raise RefusedError(refused)
     run.victim = victim

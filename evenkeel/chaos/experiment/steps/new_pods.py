@@ -10,9 +10,11 @@ from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context.application import Application, owner_of
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.steps import consent
 from evenkeel.chaos.faults.pods import canary, crashes
 from evenkeel.chaos.safety.blast_radius import Effect, Footprint, read_pods
 from evenkeel.chaos.safety.monitor import StopCondition
+from evenkeel.chaos.safety.preflight import RefusedError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
 
@@ -39,7 +41,12 @@ def try_first(run: ExperimentRun) -> bool:
         # The fault should meet the application as it is placed now, so prefer a pod on a node that is spared.
         own = context.about(app).app_pods() if app in map(_workload, context.applications) else []
         spared = [pod for pod in own if pod.ready and run.disrupted_nodes and pod not in pods]
-        canary.replace(context.about(app), (spared or pods)[-1])
+        pod = (spared or pods)[-1]
+        # A deletion can do harm that the fault would not, such as erasing an emptyDir that a restart keeps.
+        deletion = [Footprint(uids=[pod.metadata.uid], namespace=pod.namespace)]
+        if refused := consent.of_footprints(context, deletion, run.profile.disruption.disposable_data).irreversible:
+            raise RefusedError(refused)
+        canary.replace(context.about(app), pod)
         return True
 
     return any(run_concurrently(try_one, list(hit)).values())

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import secrets
 from base64 import b64encode
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -114,16 +114,20 @@ class Patch(Fault):
         *,
         stuck: bool = False,
         accept_outage: bool = False,
+        disposable_data: Sequence[str] = (),
     ) -> None:
         """Prepare the patch, and declare the permissions that it needs and what it may disrupt. This sends no request.
 
         `confined_to` is the namespace to which the run is restricted, if any. `accept_outage` lets the rollback delete
-        a workload's only Ready pod. Raises `ValueError` if `stuck` is set and the patch has no workload's pod template.
+        a workload's only Ready pod, and `disposable_data` is the policy's list of that name.
+
+        Raises `ValueError` if `stuck` is set and the patch has no workload's pod template.
         """
         self.id = "patch"
         self._named = named
         self._stuck = stuck
         self._accept_outage = accept_outage
+        self._disposable_data = list(disposable_data)
         self._patch: Manifest = msgspec.json.decode(msgspec.json.encode(dict(patch)))  # as the server will see it
         if named.kind == "Secret":  # the server never returns `stringData`
             for key, text in (self._patch.pop("stringData", None) or {}).items():
@@ -183,6 +187,7 @@ class Patch(Fault):
             Edit().save(self._file)
         arguments: dict[str, Any] = {"path": self._named.path, "uid": self._uid, "edit_file": str(self._file)}
         arguments["accept_outage"] = self._accept_outage
+        arguments["disposable_data"] = self._disposable_data
         if self._adds_revision:
             arguments["revisions"] = list(revision_history.revisions(context.rest, self._before))
         return rollback(edit.undo, f"restore {victim}", context.cluster, arguments)
