@@ -11,6 +11,7 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.base.result.model import State
 from evenkeel.cli import upload
 from evenkeel.report import runs
@@ -104,3 +105,13 @@ def test_invalid_store_url_is_reported(tmp_path: Path) -> None:
     night(tmp_path)
     with pytest.raises(StoreError, match="s3://bucket/prefix"):
         upload.upload_runs("reports/nights", tmp_path)
+
+
+def test_private_text_is_not_uploaded_even_from_within_a_run(
+    bucket: Bucket, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    name = night(tmp_path)
+    monkeypatch.setenv("EVENKEEL_STATE", str(tmp_path / name / "state"))
+    assert name in free_text.keep("mysql -phunter2", "a log")
+    upload.upload_runs(STORE_URL, tmp_path)
+    assert {path.partition("?")[0] for path in bucket.objects} == {f"/reports/nights/{name}/run.json"}
