@@ -5,6 +5,7 @@ from __future__ import annotations
 from evenkeel.audit import redundancy
 from evenkeel.audit.access.serverless import REQUIRED_COMPONENTS
 from evenkeel.audit.fixtures import Budgets, Expect, Profile, Serverless, Snapshot, control
+from evenkeel.base.confidentiality import free_text
 from evenkeel.base.profile import matches_any_glob
 from evenkeel.kube.objects.knative import KnativeService, KnativeServing
 from evenkeel.kube.objects.workload import Deployment
@@ -90,7 +91,9 @@ def test_knative_services_are_ready_and_scaled(
                 (condition for condition in service.status.conditions or () if condition.type == "Ready"), None
             )
             status = ready.status if ready else "absent"
-            detail = f": {ready.reason} {ready.message}".rstrip() if ready else ""
+            # Knative copies the end of a crashed container's log into this message.
+            message = free_text.quote(ready.message, service.reference) if ready and status != "True" else ""
+            detail = f": {ready.reason} {message}".rstrip() if ready else ""
             path = "status.conditions[Ready]"
             expect(service, status == "True", f"is not Ready{detail}", path=path, value=status)
         count, path, value = serverless.min_scale(service)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from evenkeel.audit import thresholds
 from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workload, Workloads, control
 from evenkeel.audit.lifecycle import argocd, members
+from evenkeel.base.confidentiality import free_text
 from evenkeel.kube.objects.delivery import ArgoApplication
 from evenkeel.kube.unstructured import get_nested, integer, mapping, text
 
@@ -102,7 +103,8 @@ def _check_synced_and_healthy(application: ArgoApplication, expect: Expect) -> N
         path="status.sync.status",
         value=sync,
     )
-    message = f"is {health or 'not checked yet'}: {text(application.status, 'health.message')}".rstrip(": ")
+    detail = free_text.quote(text(application.status, "health.message"), application.reference)  # may be a pod's
+    message = f"is {health or 'not checked yet'}: {detail}".rstrip(": ")
     expect(application, health == "Healthy", message, path="status.health.status", value=health)
 
 

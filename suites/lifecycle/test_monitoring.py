@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from evenkeel.audit import thresholds
 from evenkeel.audit.fixtures import ControlPlane, Expect, Services, Snapshot, Workloads, control
 from evenkeel.audit.lifecycle import members, monitoring
+from evenkeel.base.confidentiality import free_text
 from evenkeel.kube.objects.cluster import Namespace, Node
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.observability import Alertmanager, Prometheus, ServiceMonitor
@@ -269,7 +270,8 @@ def test_scrape_targets_are_up(workloads: Workloads, control_plane: ControlPlane
         if target.health == "unknown":
             expect.uncertain(name, "has not been scraped yet")
         else:
-            expect(name, target.health == "up", f"is down: {target.error}", path="health", value=target.health)
+            error = free_text.quote(target.error, name)  # it may quote the response
+            expect(name, target.health == "up", f"is down: {error}", path="health", value=target.health)
     for component in limits.monitored:
         if component == "kubelet" or not control_plane.provider_managed:
             _check_component_is_scraped(component, targets, control_plane, expect)

@@ -35,7 +35,7 @@ cases:
         error: connection refused
         pool: ""
     settings: {control_plane: hidden}
-    finds: target web 10.1.0.7:9100 health down refused
+    finds: target web 10.1.0.7:9100 health down
 
   fails-etcd-unscraped:
     add:
