@@ -27,8 +27,8 @@ NAMESPACE_OPTION: options.OptionGroup = {
     "namespace": options.option(
         str,
         "",
-        "Stay within this namespace. Alone, it tests all of its services, also by node faults if the account may "
-        "cause them.",
+        "Stay within this namespace. Alone, it tests all of its services. Faults on nodes need --scenario, or "
+        "`disruption.nodes` in the policy.",
         "--namespace",
         "-n",
         metavar="NAME",
@@ -49,7 +49,8 @@ def prove(
         typer.Option(
             "--time",
             metavar="DURATION",
-            help=f"Start no fault that would end later; default: {NAMESPACE_TIME} for a namespace, none for a service.",
+            help="Start no fault that would end later, and accept that tests are left out. Without it, a namespace "
+            f"gets {NAMESPACE_TIME}, and the run does not pass if that is too short.",
         ),
     ] = "",
     dry_run: DryRun = False,
@@ -96,6 +97,6 @@ def prove(
             scope = Scope(namespaces=[settings.namespace], columns=columns)
             settings = with_widest_access(settings, scope)
     with experiment_session(settings, allowed=not dry_run):
-        plan_run = PlanRun(scope, settings, seconds)
+        plan_run = PlanRun(scope, settings, seconds, is_default_time=not time_limit)
         code = prove_runner.preview(plan_run) if dry_run else prove_runner.execute(plan_run)
     raise typer.Exit(code)

@@ -117,7 +117,7 @@ def _announce(plan_run: PlanRun, fault: PlannedFault) -> None:
     """Print which fault starts next, the estimated time left, and whether it is repeated to confirm a weakness."""
     done = len(plan_run.findings.experiments)
     total = done + len(plan_run.plan.faults)
-    action = describe_action(fault.kind, fault.targets, plan_run.scope.prefix)
+    action = describe_action(fault.kind, fault.targets, plan_run.scope.prefix, fault.workload)
     again = "" if plan_run.findings.weaknesses.suspected.keys().isdisjoint(fault.subjects) else " (repeated)"
     remaining = format_estimate(plan_run.plan.seconds)
     print_stderr(wrap_to_terminal(f"Fault {done + 1} of {total}, {remaining} to go: {action}{again}"))
@@ -216,8 +216,10 @@ def untested_reason(untested: Sequence[Untested], *, named: bool) -> str:
 
     These were refused or not measured. One that does not apply counts only if the user has `named` the scenarios.
     """
-    counted = {Omission.REFUSED, Omission.NOT_MEASURED, *([Omission.NOT_APPLICABLE] if named else [])}
-    columns = dict.fromkeys(test.subject.column for test in untested if test.omission in counted)
+    counted = (
+        test for test in untested if test.omission.prevents_pass or (named and test.omission is Omission.NOT_APPLICABLE)
+    )
+    columns = dict.fromkeys(test.subject.column for test in counted)
     return f"not tested, for the reason given above: {', '.join(columns)}" if columns else ""
 
 

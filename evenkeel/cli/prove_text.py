@@ -13,7 +13,7 @@ from textwrap import shorten
 
 from evenkeel.base.result.measurement import LOAD_CHECK, TRAFFIC_KIND, Agreement, Measurement
 from evenkeel.base.result.model import Run
-from evenkeel.base.result.plan import PlanResult, Stage, Untested, WeaknessKind
+from evenkeel.base.result.plan import Omission, PlanResult, Stage, Untested, WeaknessKind
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.experiment import runner
@@ -37,6 +37,7 @@ REPAIR_NOTE = (
     "A fault that shows a weakness is repeated. What stays broken is restarted, and then, if needed, the related "
     "services that the plan rolls out."
 )
+ACCEPT_REFUSAL = "To pass without a refused fault, list its service under `accept_untested` in the policy."
 CAVEATS = {
     Caveat.FAILED_WHILE_SLOW: "Requests failed while a dependency was slow: {}. That does not fail the run.",
     Caveat.OTHER_SERVICES: "Another Service of the pods of {} got no request. Add one under `probes` in the policy.",
@@ -58,7 +59,7 @@ def fault_lines(plan: Plan, name: str, prefix: str) -> list[str]:
     duration = f", in about {matrix.format_estimate(plan.seconds)}" if plan.faults else ""
     lines = [f"Plan for {name}: {count(len(plan.faults), 'fault')} for {len(subjects)} of {total} tests{duration}."]
     for number, fault in enumerate(plan.faults, 1):
-        action = describe_action(fault.kind, fault.targets, prefix)
+        action = describe_action(fault.kind, fault.targets, prefix, fault.workload)
         lines.append(f"  {number}. ({matrix.format_estimate(fault.seconds)}) {action}")
         if fault.hits_nodes:
             tested = [subject.service.removeprefix(prefix) for subject in fault.subjects]
@@ -82,7 +83,14 @@ def plan_text(plan: Plan, dry_runs: Sequence[runner.DryRun], name: str, prefix: 
 
 def untested_section(untested: Sequence[Untested], prefix: str) -> list[str]:
     """Return the lines that say what is not tested and why; none if everything is."""
-    return ["", "Not tested:", *(f"  {line}" for line in untested_lines(untested, prefix))] if untested else []
+    lines = _untested_lines(untested, prefix)
+    lines += [ACCEPT_REFUSAL] if any(test.omission is Omission.REFUSED for test in untested) else []
+    return ["", "Not tested:", *(f"  {line}" for line in lines)] if untested else []
+
+
+def _untested_lines(untested: Sequence[Untested], prefix: str) -> list[str]:
+    """Return a line for each reason. Those that keep the run from passing come first."""
+    return untested_lines(sorted(untested, key=lambda test: not test.omission.prevents_pass), prefix)
 
 
 def gap_section(gaps: Sequence[str]) -> str:
@@ -152,7 +160,7 @@ def summary(run: Run, prefix: str) -> str:
         lines.append("No dependency was tested, so a weakness in a call would not have been found.")
     notes = [shorten(without_namespace(note, prefix), NOTE_WIDTH, placeholder=" …") for note in planned.notes]
     lines += _section(services.TITLE, services.untested_lines(run.services, prefix))
-    lines += _section("Not tested", untested_lines(planned.untested, prefix))
+    lines += _section("Not tested", _untested_lines(planned.untested, prefix))
     return "\n".join([*lines, *_section("Notes", notes)])
 
 
@@ -181,7 +189,10 @@ def notes(findings: Findings, gaps: Sequence[str]) -> list[str]:
         if names := sorted(name for service_caveat, name in findings.caveats - resolved if service_caveat is caveat):
             lines.append(text.format(join_truncated(names)))
     wrong = {
-        outcome.subject: outcome for outcome in findings.cells if outcome.measurement and outcome.measurement.refuted
+        outcome.subject: outcome
+        for outcome in findings.cells
+        if outcome.measurement and outcome.measurement.refuted
+        if not outcome.subject.workload  # the estimate may be about another workload of the Service
     }
     if wrong:
         cells = [f"{subject} ({outcome.comparison})" for subject, outcome in wrong.items()]

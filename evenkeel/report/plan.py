@@ -94,10 +94,20 @@ _WEAKNESSES = {
 }
 
 
-def describe_action(kind: Scenario | Stage, targets: Iterable[str], prefix: str = "") -> str:
+def describe_action(kind: Scenario | Stage, targets: Iterable[str], prefix: str = "", workload: str = "") -> str:
     """Return what a fault does, such as "roll out cart". A call is `caller=dependency`."""
     names = [" -> ".join(name.removeprefix(prefix) for name in target.split("=")) for target in targets]
-    return _ACTIONS[kind].format(", ".join(names) or "with etcd's leader")
+    return _with_workload(_ACTIONS[kind].format(", ".join(names) or "with etcd's leader"), workload, prefix)
+
+
+def _with_workload(text: str, workload: str, prefix: str) -> str:
+    return f"{text} ({_short(workload, prefix)})" if workload else text
+
+
+def _short(name: str, prefix: str) -> str:
+    """Return NAMESPACE/NAME or KIND NAMESPACE/NAME without `prefix`."""
+    kind, space, key = name.rpartition(" ")
+    return kind + space + key.removeprefix(prefix)
 
 
 def describe_fault(subject: Subject) -> str:
@@ -106,15 +116,15 @@ def describe_fault(subject: Subject) -> str:
     A subject is one scenario or further fault for a service, or for its calls to one dependency.
     """
     if subject.kind in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES):
-        return describe_action(subject.kind, [f"{subject.service}={subject.dependency}"])
+        return describe_action(subject.kind, [f"{subject.service}={subject.dependency}"], workload=subject.workload)
     if subject.scenario is None or subject.scenario.traits.hits_one_workload:
-        return describe_action(subject.kind, [subject.dependency or subject.service])
+        return describe_action(subject.kind, [subject.dependency or subject.service], workload=subject.workload)
     return subject.scenario.traits.separate_event
 
 
 def describe_weakness(weakness: Weakness, prefix: str = "") -> str:
     """Return one sentence that names the weakness. Names are shown without `prefix`."""
-    service, dependency = (name.removeprefix(prefix) for name in (weakness.service, weakness.dependency))
+    service, dependency = (_short(name, prefix) for name in (weakness.culprit, weakness.dependency))
     if weakness.kind is WeaknessKind.NO_RECOVERY and not dependency:
         return f"No recovery: requests or pods keep failing after {service} is disrupted."
     return _WEAKNESSES[weakness.kind][0].format(service=service, dependency=dependency or "a dependency")
@@ -145,7 +155,8 @@ def _describe_subjects(subjects: Iterable[Subject], prefix: str = "") -> str:
     faults_by_name: dict[str, dict[str, None]] = defaultdict(dict)
     for subject in subjects:
         caller_and_dependency = [name.removeprefix(prefix) for name in (subject.service, subject.dependency) if name]
-        faults_by_name[" -> ".join(caller_and_dependency)][subject.stage or subject.column] = None
+        name = _with_workload(" -> ".join(caller_and_dependency), subject.workload, prefix)
+        faults_by_name[name][subject.stage or subject.column] = None
     names_by_faults = defaultdict(list)
     for name, faults in faults_by_name.items():
         names_by_faults[", ".join(sorted(faults))].append(name)

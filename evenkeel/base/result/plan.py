@@ -37,6 +37,9 @@ class Subject(Struct, frozen=True, omit_defaults=True):
     scenario: Annotated[Scenario | None, Meta(description="null: it has a `stage`")] = None
     dependency: Annotated[str, Meta(description="what the service calls", examples=["shop/db"])] = ""
     stage: Annotated[Stage | None, Meta(description="what happens to the dependency, or else to the service")] = None
+    workload: Annotated[
+        str, Meta(description="the one that is hit, if a Service has several", examples=["Deployment shop/cart-canary"])
+    ] = ""
 
     @property
     def kind(self) -> Scenario | Stage:
@@ -51,9 +54,10 @@ class Subject(Struct, frozen=True, omit_defaults=True):
         return "dependency" if self.scenario is None else self.scenario.label
 
     def __str__(self) -> str:
+        workload = f" ({self.workload})" if self.workload else ""
         if self.dependency:
-            return f"{self.service} -> {self.dependency} {self.kind}"
-        return f"{self.service} {self.column}"
+            return f"{self.service} -> {self.dependency} {self.kind}{workload}"
+        return f"{self.service} {self.column}{workload}"
 
 
 class Tested(Struct, kw_only=True, frozen=True):
@@ -71,8 +75,13 @@ class Omission(StrEnum):
     UNSUPPORTED = "unsupported"  # no fault can test it for this service
     NOT_APPLICABLE = "not-applicable"  # this cluster, or the access to it, does not offer the fault
     REFUSED = "refused"
-    NO_TIME = "no-time"
+    NO_TIME = "no-time"  # within the limit that the user has set
     NOT_MEASURED = "not-measured"
+
+    @property
+    def prevents_pass(self) -> bool:
+        """Whether the run should have tested the subject."""
+        return self in (Omission.REFUSED, Omission.NOT_MEASURED)
 
 
 class Untested(Struct, frozen=True):
@@ -135,6 +144,12 @@ class Weakness(Struct, frozen=True, omit_defaults=True):
     output: Annotated[list[str], Meta(description="the new Events and log lines, or the file with them")] = []
     is_incurable: Annotated[bool, Meta(description="no restart cured it, so its fault was not repeated")] = False
     invariant: Annotated[Invariant | None, Meta(description="the one that it violates; null: a design choice")] = None
+    shares_service: Annotated[bool, Meta(description="`workload` is one of several behind the Service")] = False
+
+    @property
+    def culprit(self) -> str:
+        """The name by which it is reported: that of the service, or the workload if the service has several."""
+        return self.workload if self.shares_service else self.service
 
     @property
     def is_advice(self) -> bool:
@@ -172,5 +187,5 @@ class PlanResult(Struct, kw_only=True, frozen=True):
     @property
     def complete(self) -> bool:
         """Whether nothing was left out that the run should have tested, and nothing was left open or broken."""
-        is_missing = any(skipped.omission in (Omission.REFUSED, Omission.NOT_MEASURED) for skipped in self.untested)
+        is_missing = any(skipped.omission.prevents_pass for skipped in self.untested)
         return not is_missing and not self.unconfirmed and not self.left_broken

@@ -201,6 +201,12 @@ def owns(rest: Rest, app: Application, selector: LabelSelector | None = None) ->
     return is_owned
 
 
+def any_owns(rest: Rest, apps: Iterable[Application]) -> Callable[[Pod], bool]:
+    """Return the test of whether one of `apps` owns a pod. Raises `RestError` if one can't be read."""
+    tests = [owns(rest, app, workload(rest, app).spec.selector) for app in apps]
+    return lambda pod: any(is_owned(pod) for is_owned in tests)
+
+
 def pods_of(rest: Rest, app: Application, selector: LabelSelector | None = None) -> list[Pod]:
     """Return the unfinished pods that `app` owns. Its `selector` saves a request. Raises `RestError`."""
     is_owned = owns(rest, app, selector or workload(rest, app).spec.selector)

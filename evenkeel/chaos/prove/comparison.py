@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass
 
+from msgspec.structs import replace
+
 from evenkeel.base.result.matrix import Cell, Row
 from evenkeel.base.result.measurement import Agreement, Measurement, is_node_or_zone, is_worst_case, worst_measurement
 from evenkeel.base.result.plan import Subject
@@ -77,20 +79,30 @@ def compare(rows: Collection[Row], planned: Collection[Subject], result: Result)
     ends with that dependency. It is tested itself if it has one of the `rows`.
     """
     names = {row.name for row in rows}
-    outcomes = [
-        CellOutcome(
-            Subject(row.name, cell.scenario),
-            cell,
-            result,
-            worst_measurement(row, cell, [result]),
-            has_tested_cause=not names.isdisjoint(cell.chain[-1:]),
-        )
-        for row in rows
-        for cell in row.cells
-    ]
+    subjects = {(subject.service, subject.scenario): subject for subject in planned}
+    outcomes = []
+    for row in rows:
+        for cell in row.cells:
+            subject = subjects.get((row.name, cell.scenario)) or Subject(row.name, cell.scenario)
+            measurement = _measurement(row, cell, result, subject.workload)
+            outcomes.append(CellOutcome(subject, cell, result, measurement, not names.isdisjoint(cell.chain[-1:])))
     return [
         outcome
         for outcome in outcomes
         if outcome.subject in planned
         or (outcome.measurement and (outcome.measurement.over_limit or outcome.measurement.refuted))
     ]
+
+
+def _measurement(row: Row, cell: Cell, result: Result, workload: str) -> Measurement | None:
+    """Return what `result` has measured for the cell.
+
+    A `workload` that shares the row with others is taken as its only one, because each gets a fault of its own.
+    """
+    if workload:
+        targets = [
+            replace(target, application=workload) if target.application in row.workloads else target
+            for target in result.targets
+        ]
+        row, result = replace(row, workloads=[workload]), replace(result, targets=targets)
+    return worst_measurement(row, cell, [result])

@@ -235,6 +235,8 @@ def _is_same(first: Weakness, second: Weakness) -> bool:
         return False  # an accepted outage does not excuse a longer one, or that of another scenario
     if first.is_advice and not second.is_advice:
         return False  # advice on a long timeout does not excuse a call that never ends
+    if first.shares_service and second.shares_service and first.workload != second.workload:
+        return False  # each workload behind a Service has its own defects
     if first.key == second.key:
         return True
     is_symptom = any(kinds == set(pair) for pair in _CAUSES_WITH_SYMPTOMS)

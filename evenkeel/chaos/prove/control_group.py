@@ -89,7 +89,7 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
         for target in fault.targets:
             # `origin` is the service that this target disturbs directly, and is reported as the hidden dependency.
             [origin] = [target] if target in application.prerequisites else application.origins(fault, target)
-            workload = application.services[service].row.workloads[0]
+            workload = application.services[service].culprit
             yield Sighting(
                 weakness=Weakness(
                     WeaknessKind.HIDDEN_DEPENDENCY, service, origin, evidence, workload, invariant=invariant

@@ -75,7 +75,8 @@ def single_process_services(settings: Settings, application: Application) -> set
     context = ExperimentContext(cluster, Rest.for_cluster(cluster), [])
     for name, service in application.services.items():
         with suppress(ClusterError, Unsupported):  # its fault will say what is wrong
-            if not service.unsupported_reason and not process_kill.has_child_process(context.about(service.app)):
+            contexts = map(context.about, service.apps)
+            if not service.unsupported_reason and not any(map(process_kill.has_child_process, contexts)):
                 found.add(name)
     return found
 

@@ -78,11 +78,15 @@ def prepare(
     that loses its endpoints, around the block that replaces the callers' pods. A fault with a column in the failure
     matrix is rolled back early enough to end within `remaining_s` seconds.
     """
+    application = application.about(planned.workload)
     experiment, fault = experiment_for(planned.kind)
     # An autoscaler may just have added a pod.
     start_s = durations.slowest_start_s(application, application.affected(planned))
     experiment = replace(experiment, preflight_timeout_s=experiment.preflight_timeout_s + start_s)
-    apps = {name: service.app for name, service in application.services.items() if not service.unsupported_reason}
+    nodes = application.nodes_of(planned)
+    apps = {
+        name: service.app_on(nodes) for name, service in application.services.items() if not service.unsupported_reason
+    }
     if planned.procedure.hits is Hits.CALL:
         edges = [_edge(application, subject) for subject in planned.subjects]
         experiment = replace(experiment, healthy_within_s=CALLER_HEALTHY_WITHIN_S)

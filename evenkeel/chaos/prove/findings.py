@@ -336,12 +336,14 @@ class Findings:
         """
         if subject.stage is Stage.SILENT and trial.fault.target_of(subject) in trial.unused:
             unused = application.call(subject)
-            losses = [] if unused.to_pods else [application.loss_stage(unused)]
-            for stage in (*JUDGED_BY_SILENCE, *losses):
-                other = replace(subject, stage=stage)
+            # Another workload of the caller may still need the dependency.
+            is_needed = unused.to_pods or subject.workload
+            losses = [] if is_needed else application.by_workload(unused.subject(application.loss_stage(unused)))
+            for other in (*(replace(subject, stage=stage) for stage in JUDGED_BY_SILENCE), *losses):
                 self.unmeasured[other] = Untested(other, Omission.UNSUPPORTED, coverage.UNUSED)
         for call in self.with_lessons(application).calls:
-            for abrupt in map(call.subject, (application.loss_stage(call), Stage.LOST_RESPONSES)):
+            stages = map(call.subject, (application.loss_stage(call), Stage.LOST_RESPONSES))
+            for abrupt in (of_workload for stage in stages for of_workload in application.by_workload(stage)):
                 if call.breaks_caller and self.pending([abrupt]) and abrupt not in self.weaknesses.suspected:
                     reason = "it already stays broken after another fault on that dependency; fix that first"
                     self.unmeasured[abrupt] = Untested(abrupt, Omission.UNSUPPORTED, reason)
@@ -417,7 +419,11 @@ class Findings:
 
 def _with_support(application: Application, trial: Trial, sighting: Sighting) -> Sighting:
     """Return the sighting with its evidence, and with whether it is incurable or was repeated by the rollback."""
-    weakness = replace(sighting.weakness, is_incurable=control_group.is_incurable(trial, application, sighting))
+    weakness = replace(
+        sighting.weakness,
+        is_incurable=control_group.is_incurable(trial, application, sighting),
+        shares_service=sighting.weakness.workload in application.services[sighting.weakness.service].members,
+    )
     is_repeated = is_repeated_by_rollback(application, trial, sighting)
     supported = dataclasses.replace(sighting, weakness=weakness, is_repeated=is_repeated, was_stopped=trial.was_stopped)
     return evidence.with_evidence(trial, supported)

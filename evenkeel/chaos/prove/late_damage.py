@@ -80,7 +80,7 @@ class LateDamage:
                     service,
                     dependency if has_helped else "",
                     f"{requests[service].label} began to fail ({first.error}) {after_s:.0f} s after the fault was over",
-                    application.services[service].row.workloads[0],
+                    application.services[service].culprit,
                     experiments=[experiment],
                     invariant=Invariant.RECOVERY,
                 ),

@@ -8,8 +8,10 @@ zone, or the calls `caller=dependency`. A `Scenario` is a kind of fault with a c
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, NamedTuple
+
+from msgspec import structs
 
 from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.cause_codes import CauseCode
@@ -27,6 +29,16 @@ KUBERNETES_API = "default/kubernetes"
 WORKLOAD_KINDS = tuple(dict.fromkeys([*FAULT_KINDS, *workloads.TEMPLATE_KINDS]))
 MAX_TARGETS = 10
 """The most workloads or calls that share a fault, which bounds its blast radius."""
+_OF_DEPENDENCY = (Stage.GONE, Stage.RESTARTED)  # any other fault on a dependency acts on the pods of the caller
+
+
+@dataclass(frozen=True)
+class Member:
+    """One of several workloads behind a Service. The fields are as in `Service`."""
+
+    nodes: frozenset[str] = frozenset()
+    digest: str = ""
+    labels: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -51,18 +63,50 @@ class Service:
     stop_s: float = 0.0  # how long a deleted pod takes to exit
     eviction_s: float = 0.0  # how long a pod stays bound to an unreachable node
     degraded_reason: str = ""  # what is wrong with its pods for a reason other than the run's faults
+    members: Mapping[str, Member] = field(default_factory=dict)  # by reference, if the row has several workloads
+    focus: str = ""  # the member that the current fault hits
+
+    def about(self, workload: str) -> Service:
+        """Return the service with its focus on `workload`, or without a focus if that is none of its members."""
+        if member := self.members.get(workload):
+            return replace(self, focus=workload, digest=member.digest, labels=member.labels)
+        return replace(self, focus="") if self.focus else self
+
+    @property
+    def _workloads(self) -> list[str]:
+        return [self.focus] if self.focus else list(self.members or self.row.workloads)
+
+    @property
+    def culprit(self) -> str:
+        """The object to blame for a weakness: the workload, or the Service if any of several may be the cause."""
+        first, *others = self._workloads
+        return f"Service {self.row.name}" if others else first
 
     @property
     def kind(self) -> str:
-        """The kind of its first workload; empty if it has none."""
-        return self.row.workloads[0].partition(" ")[0] if self.row.workloads else ""
+        """The kind of the workload in focus, or else of the first; empty if it has none."""
+        return self._workloads[0].partition(" ")[0] if self._workloads else ""
 
     @property
     def app(self) -> workloads.Application:
-        """The service's only workload, with its Kubernetes Service if it has one."""
-        namespace, _, name = self.row.workloads[0].partition(" ")[2].partition("/")
+        """The workload in focus, or else the first, with its Kubernetes Service if it has one."""
+        return self._app(self._workloads[0])
+
+    @property
+    def apps(self) -> list[workloads.Application]:
+        """The workload in focus, or else all that a fault can hit."""
+        return [app for app in map(self._app, self._workloads) if app.kind in WORKLOAD_KINDS]
+
+    def app_on(self, nodes: Collection[str]) -> workloads.Application:
+        """Return the first member that has a Ready pod on one of `nodes`, or else `app`."""
+        hit = (self._app(name) for name, member in self.members.items() if not member.nodes.isdisjoint(nodes))
+        return next((app for app in hit if app.kind in WORKLOAD_KINDS), self.app)
+
+    def _app(self, reference: str) -> workloads.Application:
+        kind, _, key = reference.partition(" ")
+        namespace, _, name = key.partition("/")
         service = self.row.name.partition("/")[2] if self.row.probed_as else ""
-        return workloads.Application(self.kind, namespace, name, service)
+        return workloads.Application(kind, namespace, name, service)
 
     @property
     def names(self) -> ServiceNames:
@@ -84,8 +128,8 @@ class Service:
             return f"it is down already ({row.down_reason}); repair it first"
         if self.degraded_reason:
             return f"it is degraded already ({self.degraded_reason}); repair it first"
-        if len(row.workloads) != 1 or self.kind not in WORKLOAD_KINDS:
-            backends = ", ".join(row.workloads) or "no workload"
+        if (len(row.workloads) != 1 and not self.members) or self.kind not in WORKLOAD_KINDS:
+            backends = self.focus or ", ".join(row.workloads) or "no workload"
             return f"a fault needs exactly one workload ({', '.join(WORKLOAD_KINDS)}), and behind it is {backends}"
         return "" if self.nodes else "it has no Ready pod"
 
@@ -179,7 +223,21 @@ class Application:
             if self.is_whole and not service.is_single_process
         ]
         lookups = [Subject(call.caller, stage=Stage.DNS) for call in self.calls if self.is_whole]
-        return list(dict.fromkeys([*stages, *own, *crashes, *lookups, *cells]))
+        subjects = dict.fromkeys([*stages, *own, *crashes, *lookups, *cells])
+        return [of_workload for subject in subjects for of_workload in self.by_workload(subject)]
+
+    def by_workload(self, subject: Subject) -> list[Subject]:
+        """Return a subject for each workload of the service whose pods its fault hits, or `subject` if that has one.
+
+        A fault on nodes hits whatever runs there, so it is never divided.
+        """
+        hit = self.services.get(subject.dependency if subject.kind in _OF_DEPENDENCY else subject.service)
+        members = hit.members if hit and not hits_nodes(subject.kind) else ()
+        return [structs.replace(subject, workload=member) for member in members] or [subject]
+
+    def about(self, workload: str) -> Application:
+        """Return the application as a fault on `workload` sees it: that workload stands for its Services."""
+        return replace(self, services={name: service.about(workload) for name, service in self.services.items()})
 
     def loss_stage(self, call: ServiceCall) -> Stage:
         """Return the stage that tests the abrupt loss of the call's dependency.
@@ -321,6 +379,13 @@ class Aim(NamedTuple):
 
     kind: FaultKind
     target: str
+    part: str = ""  # which workload is hit, if the target leaves that open
+
+    @classmethod
+    def of(cls, subject: Subject, target: str) -> Aim:
+        """Return what a fault on `target` hits in order to test `subject`."""
+        caller = subject.service if subject.kind is Stage.AWAY_AT_START else ""  # its target is the dependency
+        return cls(subject.kind, target, subject.workload or caller)
 
 
 def hits_nodes(kind: FaultKind) -> bool:
@@ -357,8 +422,13 @@ class PlannedFault:
 
     @property
     def aims(self) -> list[Aim]:
-        """The fault's targets with its kind."""
-        return [Aim(self.kind, target) for target in self.targets]
+        """All that the fault hits."""
+        return list(dict.fromkeys(Aim.of(subject, self.target_of(subject)) for subject in self.subjects))
+
+    @property
+    def workload(self) -> str:
+        """The workload that it hits, if that shares its Service with others. Such a fault hits no other workload."""
+        return next((subject.workload for subject in self.subjects), "")
 
     @property
     def scenario(self) -> Scenario | None:

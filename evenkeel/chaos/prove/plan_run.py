@@ -50,7 +50,7 @@ from evenkeel.chaos.prove.next_step import End, Watch, next_step, reason_to_abor
 from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.replanning import Replanner
 from evenkeel.chaos.prove.scenarios import PROCEDURES
-from evenkeel.chaos.prove.scope import Scope, rights_advice
+from evenkeel.chaos.prove.scope import Scope, rights_advice, unrequested
 from evenkeel.chaos.prove.services import results as service_results
 from evenkeel.chaos.prove.traffic import PlanTraffic
 from evenkeel.chaos.prove.trial import Sighting
@@ -88,13 +88,15 @@ FaultCallback = Callable[[PlannedFault], None]
 class PlanRun:
     """The state of one `evenkeel prove` that ends within `seconds`. Creating it only reads from the cluster.
 
+    If the user has not set that time (`is_default_time`), a test that does not fit into it keeps the run from passing.
+
     Raises:
         ClusterError: The cluster can't be read.
         UsageError: It has no service in the scope.
         ProbeError: The policy has probes for a Service that the namespace does not have.
     """
 
-    def __init__(self, scope: Scope, settings: Settings, seconds: float) -> None:
+    def __init__(self, scope: Scope, settings: Settings, seconds: float, *, is_default_time: bool = False) -> None:
         deadline = time.monotonic() + seconds
         self.scope = scope
         self.settings = settings
@@ -120,8 +122,10 @@ class PlanRun:
         policy_match.require_all(settings, settings.load_profile(), self.estimates.snapshot)
         self._earlier = recording.earlier_results(self.estimates.snapshot, settings)
         advice = rights_advice(settings, scope, self.estimates.application)
-        self._replanner = Replanner(settings, deadline, self._earlier, scope.required, advice)
-        self._replanner.unavailable.update(scope.untestable.items())
+        self._replanner = Replanner(
+            settings, deadline, self._earlier, scope.required, advice, is_default_time=is_default_time
+        )
+        self._replanner.unavailable.update([*scope.untestable.items(), *unrequested(settings, scope).items()])
         self._traffic = PlanTraffic(settings, self.estimates.application)
         self._repairer = Repairer(settings, self._traffic, lambda: self._replanner.remaining_s > 0)
         output = OutputReader(self._traffic.context)
@@ -305,18 +309,22 @@ class PlanRun:
     def _set_aside_degraded(self, names: Collection[str]) -> None:
         """Stop testing, awaiting and restarting those of the services that are degraded."""
         if apps := self._apps(names):
-            self._degraded |= health.degraded(self.settings, apps)
+            by_workload = health.degraded(self.settings, {str(app): app for own in apps.values() for app in own})
+            self._degraded |= {
+                name: by_workload[str(app)] for name, own in apps.items() for app in own if str(app) in by_workload
+            }
             self.estimates = self.estimates.with_degraded(self._degraded)
 
-    def _apps(self, names: Collection[str]) -> dict[str, workloads.Application]:
+    def _apps(self, names: Collection[str]) -> dict[str, list[workloads.Application]]:
         services = self.estimates.application.services.items()
-        return {name: service.app for name, service in services if name in names and not service.unsupported_reason}
+        return {name: service.apps for name, service in services if name in names and not service.unsupported_reason}
 
     def _health_problems(self, fault: PlannedFault) -> list[str]:
         """Wait for the blast radius of a fault to be healthy, and return what is not."""
         apps = self._apps(self._blast_radius(fault) - self._repairer.broken)
         timeout_s = HEALTH_TIMEOUT_S + durations.slowest_start_s(self.application, apps)
-        return health.problems(self.settings, list(apps.values()), timeout_s, only_pods=not fault.hits_nodes)
+        awaited = [app for own in apps.values() for app in own]
+        return health.problems(self.settings, awaited, timeout_s, only_pods=not fault.hits_nodes)
 
     def _blast_radius(self, fault: PlannedFault) -> set[str]:
         application = self.application
@@ -397,7 +405,7 @@ class PlanRun:
         those need to show again. Only the duration of a passing fault that is no repetition corrects the estimates of
         the plan.
         """
-        application = self.application
+        application = self.application.about(fault.workload)
         offered = peak_load.offer(self.estimates, fault, self.settings)
         suspected = [
             sighting for subject in fault.subjects for sighting in self.findings.weaknesses.suspected.get(subject, ())
@@ -484,7 +492,7 @@ class PlanRun:
 
     def _complete(self, application: Application, sighting: Sighting) -> Weakness:
         """Return the weakness of a confirmed sighting, with a description of its fault and a test that shows it."""
-        weakness = sighting.weakness
+        weakness, application = sighting.weakness, application.about(sighting.subject.workload)
         return replace(
             weakness,
             fault=describe_fault(sighting.subject),

@@ -8,13 +8,16 @@ from dataclasses import dataclass, field, replace
 from math import inf
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Omission, Subject, Tested, Untested
+from evenkeel.base.result.plan import Omission, Stage, Subject, Tested, Untested
 from evenkeel.chaos.prove import durations, grouping, services
 from evenkeel.chaos.prove.model import Aim, Application, FaultKind, Plan, PlannedFault
 from evenkeel.chaos.prove.targets import UnsupportedError, targets_for
 from evenkeel.chaos.prove.urgency import urgency
 
 NO_TIME_REASON = "the fault would not end within --time"
+NO_DEFAULT_TIME_REASON = "the fault would not end within the default time; set --time to allow more, or to accept this"
+
+_Options = dict[tuple[FaultKind, str], dict[Subject, list[str]]]  # by the kind of fault and `Subject.workload`
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -22,6 +25,7 @@ class Constraints:
     """What limits a plan, beyond the application itself."""
 
     seconds: float = inf
+    is_default_time: bool = False  # the user has not set `seconds`, and so has not agreed to leave anything out
     refused: Mapping[Aim, tuple[Omission, str]] = field(default_factory=dict)
     unavailable: Mapping[FaultKind, str] = field(default_factory=dict)  # why the cluster has no such fault
     alone: Collection[Subject] = ()  # these must not share a fault
@@ -45,8 +49,8 @@ def make_plan(application: Application, subjects: Iterable[Subject], constraints
     options, untested = _options(application, subjects, constraints)
     faults = [
         durations.with_duration(application, fault, constraints.slowdowns.get(kind, 1.0))
-        for kind, targets_by_subject in options.items()
-        for fault in grouping.group(application, kind, targets_by_subject, constraints.alone)
+        for (kind, workload), targets_by_subject in options.items()
+        for fault in grouping.group(application.about(workload), kind, targets_by_subject, constraints.alone)
     ]
 
     def is_repetition(fault: PlannedFault) -> bool:
@@ -67,19 +71,31 @@ def make_plan(application: Application, subjects: Iterable[Subject], constraints
             fitting.append(fault)
             remaining_s -= fault.seconds
         else:
-            untested += [Untested(subject, Omission.NO_TIME, NO_TIME_REASON) for subject in fault.subjects]
+            untested += [_without_time(application, subject, constraints) for subject in fault.subjects]
     return Plan(fitting, untested)
+
+
+def _without_time(application: Application, subject: Subject, constraints: Constraints) -> Untested:
+    if constraints.is_default_time and not _may_stay_untested(application, subject):
+        return Untested(subject, Omission.NOT_MEASURED, NO_DEFAULT_TIME_REASON)
+    return Untested(subject, Omission.NO_TIME, NO_TIME_REASON)
+
+
+def _may_stay_untested(application: Application, subject: Subject) -> bool:
+    """Return whether the policy accepts that the subject's service, or the one that its fault hits, is not tested."""
+    accepted = application.clients.accepted if application.clients else ()
+    return subject.service in accepted or (subject.kind is Stage.GONE and subject.dependency in accepted)
 
 
 def _options(
     application: Application, subjects: Iterable[Subject], constraints: Constraints
-) -> tuple[dict[FaultKind, dict[Subject, list[str]]], list[Untested]]:
-    """Return the permitted targets of each subject, grouped by the kind of fault, and the subjects that have none.
+) -> tuple[_Options, list[Untested]]:
+    """Return the permitted targets of each subject, grouped by what may share a fault, and those that have none.
 
     A subject (a scenario for one service or dependency) stays untested if no fault can test it, the cluster does not
     offer the fault, no client would measure it, or the fault was refused on every one of its targets.
     """
-    options: dict[FaultKind, dict[Subject, list[str]]] = defaultdict(dict)
+    options: _Options = defaultdict(dict)
     untested = []
     refused = constraints.refused
     for subject in subjects:
@@ -88,7 +104,7 @@ def _options(
             untested.append(Untested(subject, Omission.NOT_APPLICABLE, constraints.unavailable[Scenario.NODE]))
             continue
         try:
-            targets = targets_for(application, subject)
+            targets = targets_for(application.about(subject.workload) if subject.workload else application, subject)
         except UnsupportedError as error:
             omission = Omission.REFUSED if _awaits_repair(application, subject.service) else Omission.UNSUPPORTED
             untested.append(Untested(subject, omission, str(error)))
@@ -97,15 +113,14 @@ def _options(
             untested.append(Untested(subject, Omission.NOT_APPLICABLE, reason))
         elif application.clients and (omitted := services.unmeasurable(application, application.clients, subject)):
             untested.append(omitted)
-        elif permitted := [target for target in targets if Aim(subject.kind, target) not in refused]:
-            options[subject.kind][subject] = permitted
+        elif permitted := [target for target in targets if Aim.of(subject, target) not in refused]:
+            options[subject.kind, subject.workload][subject] = permitted
         else:
-            untested.append(Untested(subject, *refused[Aim(subject.kind, targets[0])]))
+            untested.append(Untested(subject, *refused[Aim.of(subject, targets[0])]))
     # A refusal makes the run incomplete, which it must not do for a service that the policy allows to stay untested.
-    accepted = application.clients.accepted if application.clients else ()
     return options, [
         Untested(omitted.subject, Omission.UNSUPPORTED, omitted.reason)
-        if omitted.omission is Omission.REFUSED and omitted.subject.service in accepted
+        if omitted.omission is Omission.REFUSED and _may_stay_untested(application, omitted.subject)
         else omitted
         for omitted in untested
     ]

@@ -31,9 +31,12 @@ class Replanner:
         earlier: Sequence[Tested],
         required: Collection[FaultKind],
         rights_advice: str,
+        *,
+        is_default_time: bool,
     ) -> None:
         self._settings = settings
         self._deadline = deadline
+        self._is_default_time = is_default_time
         self._earlier = earlier
         self._required = required
         self._due = set(required)
@@ -71,6 +74,7 @@ class Replanner:
         while True:
             constraints = Constraints(
                 seconds=self.remaining_s,
+                is_default_time=self._is_default_time,
                 refused=self._refused,
                 unavailable=self.unavailable,
                 alone=self._alone,
@@ -128,12 +132,12 @@ class Replanner:
     def _avoid(self, application: Application, fault: PlannedFault) -> None:
         """Keep a refused fault out of later plans.
 
-        Each target gets a dry run of its own, and is excluded if that is refused. If every target is accepted alone,
+        Each of its aims gets a dry run of its own, and is excluded if that is refused. If every one is accepted alone,
         the subjects get separate faults instead.
         """
         are_all_accepted_alone = True
         for aim in fault.aims:
-            subjects = fault.subjects_of(aim.target)
+            subjects = tuple(subject for subject in fault.subjects_of(aim.target) if Aim.of(subject, aim.target) == aim)
             dry_run = self.dry_run(application, dataclasses.replace(fault, targets=(aim.target,), subjects=subjects))
             are_all_accepted_alone &= not dry_run.refusals
             if dry_run.lacks_rights:

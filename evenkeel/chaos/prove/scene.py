@@ -75,7 +75,7 @@ class Scene:
         failed = self.trial.failures(requests) if requests else []
         if requests is not None and requests.service not in ("", service):
             evidence = f"through {requests.service}, {evidence}"
-        workload = self.application.services[service].row.workloads[0]
+        workload = self.application.services[service].culprit
         fault = self.trial.fault
         # A fault that makes a dependency's pod vanish tests each caller separately, so the blamed caller is looked up.
         has_subject_per_caller = fault.kind is Stage.GONE

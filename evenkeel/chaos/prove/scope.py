@@ -12,11 +12,15 @@ from evenkeel.base.result.plan import Stage, Subject
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps.preparation import BASE_PERMISSIONS, role_command
-from evenkeel.chaos.prove.model import Application
+from evenkeel.chaos.prove.model import Application, hits_nodes
 from evenkeel.chaos.safety import blast_radius, preflight
 from evenkeel.kube.rest import Rest
 
 NAMESPACED_COLUMNS = frozenset(scenario.label for scenario in Scenario if scenario.traits.hits_one_workload)
+NODES_NOT_REQUESTED = (
+    "a fault on nodes also hits other namespaces; to ask for it, name it with --scenario, or add "
+    "`disruption: {nodes: true}` to the policy"
+)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -115,11 +119,21 @@ def within_rights(settings: Settings, scope: Scope) -> Settings:
     return replace(settings, namespace=scope.home_namespaces[0]) if is_forbidden else settings
 
 
+def unrequested(settings: Settings, scope: Scope) -> dict[Scenario, str]:
+    """Return the scenarios that must be asked for and were not, each with the way to ask. Raises `ClusterError`.
+
+    These are the faults on nodes, which hit other namespaces too, unless Evenkeel has created the cluster.
+    """
+    if scope.columns or settings.load_profile().disruption.nodes or settings.open_cluster().disposable:
+        return {}
+    return {scenario: NODES_NOT_REQUESTED for scenario in Scenario if hits_nodes(scenario)}
+
+
 def rights_advice(settings: Settings, scope: Scope, application: Application) -> str:
     """Return the message for faults that the run has no permission for, with the remedy. Raises `ClusterError`."""
     if scope.service and settings.namespace and _may_leave_namespace(settings):
         return f"this run is confined to {settings.namespace}; leave out -n"
-    apps = [service.app for service in application.services.values() if not service.unsupported_reason]
+    apps = [app for service in application.services.values() if not service.unsupported_reason for app in service.apps]
     commands = (role_command(apps, namespace, nodes=not scope.stays_inside) for namespace in scope.home_namespaces)
     return f"this needs more rights; `{'; '.join(commands)}` prints the role"
 

@@ -37,7 +37,7 @@ def measure(scene: Scene) -> DependencyOutcome | None:
         return None
     service = scene.application.services[call.caller]
     return DependencyOutcome(
-        caller=service.row.workloads[0],
+        caller=service.culprit,
         dependency=call.reference,
         response=response,
         recovers=recovers,

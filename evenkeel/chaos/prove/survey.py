@@ -10,7 +10,15 @@ from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.matrix import Row, Strength
 from evenkeel.chaos.context.application import DAEMON_SET
 from evenkeel.chaos.context.container_starts import failure_time_s
-from evenkeel.chaos.prove.model import KUBERNETES_API, MAX_TARGETS, Application, Service, ServiceCall
+from evenkeel.chaos.prove.model import (
+    KUBERNETES_API,
+    MAX_TARGETS,
+    WORKLOAD_KINDS,
+    Application,
+    Member,
+    Service,
+    ServiceCall,
+)
 from evenkeel.kube.objects.cluster import Secret
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.snapshot.snapshot import Snapshot
@@ -19,6 +27,7 @@ from evenkeel.kube.snapshot.views.references import references
 from evenkeel.model.dependencies.workload_digest import workload_digest
 from evenkeel.model.impact.matrix import row_name
 from evenkeel.model.impact.outage_limit import ServiceNames
+from evenkeel.model.simulation.builders.backends import BATCH_KINDS
 from evenkeel.model.simulation.builders.model import build_model
 from evenkeel.model.simulation.controllers.revisions import REVISION_LABELS
 from evenkeel.model.simulation.model import Backend
@@ -80,7 +89,7 @@ def _names(backend: Backend) -> list[str]:
 
 def _service(row: Row, backend: Backend) -> Service:
     """Return the planner's view of one service, from its row of the failure matrix and its Ready pods."""
-    ready = [pod for pod in backend.pods if pod.ready]
+    ready = [pod for pod in backend.pods if pod.ready and pod.owner.kind not in BATCH_KINDS]
     tolerations = [pod.info.spec.tolerations for pod in ready]
     containers = [container for pod in ready for container in pod.info.spec.containers or ()]
     probes = [
@@ -119,7 +128,22 @@ def _service(row: Row, backend: Backend) -> Service:
             ),
             default=0,
         ),
+        members=_members(backend) if len(row.workloads) > 1 else {},
     )
+
+
+def _members(backend: Backend) -> dict[str, Member]:
+    """Return the workloads that have or should have pods. The first is the largest that a fault can hit."""
+    running = [workload for workload in backend.workloads if workload.pods or workload.effective_replicas]
+    running.sort(key=lambda workload: (workload.kind not in WORKLOAD_KINDS, -workload.effective_replicas))
+    return {
+        workload.reference: Member(
+            frozenset(pod.spec.node_name for pod in workload.pods if pod.ready),
+            workload_digest(workload.spec),
+            workload.labels,
+        )
+        for workload in running
+    }
 
 
 def _revision(backend: Backend) -> str:

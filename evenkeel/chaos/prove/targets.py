@@ -5,6 +5,8 @@ A subject is one test of the plan: a kind of fault for one service, or for one o
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
 from evenkeel.base.result.measurement import estimate_for_target, is_worst_case
 from evenkeel.base.result.plan import Stage, Subject
@@ -26,7 +28,8 @@ def targets_for(application: Application, subject: Subject) -> list[str]:
         UnsupportedError: There is none.
     """
     service = application.services.get(subject.service)
-    if service is None or (subject.dependency and not application.has_call(subject)):
+    is_current = subject in application.by_workload(replace(subject, workload=""))
+    if service is None or not is_current or (subject.dependency and not application.has_call(subject)):
         raise UnsupportedError("it has disappeared during the run")
     if service.unsupported_reason:
         raise UnsupportedError(service.unsupported_reason)

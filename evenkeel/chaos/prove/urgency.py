@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from enum import IntEnum, auto
 
+from msgspec.structs import replace
+
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.result.matrix import Effect
 from evenkeel.base.result.plan import Stage, Subject, Tested
@@ -42,7 +44,7 @@ def urgency(application: Application, subject: Subject, results: Mapping[Subject
     if subject.stage is not Stage.SILENT:
         return key
     stages = [*JUDGED_BY_SILENCE, *([Stage.AWAY_AT_START] if subject.dependency in application.services else [])]
-    later = (_own_urgency(application, application.call(subject).subject(stage), results) for stage in stages)
+    later = (_own_urgency(application, replace(subject, stage=stage), results) for stage in stages)
     # Take over the urgency of a later stage, but keep the silence's own, earlier position (`key[2]`).
     return min(key, *((tier, at, key[2]) for tier, at, _ in later))
 

@@ -60,7 +60,7 @@ def requests(
     """Return `GET /` to a service. `fields` are those of its `Target`."""
     name = f"GET / to {service}" + "".join(f" ({manner})" for manner in ("reuse", "cookies") if fields.get(manner))
     defaults: dict[str, Any] = {"url": "http://10.0.0.1/", "probe": "GET /", "timeout_s": 2, "interval_s": 1 / RATE}
-    target = Target(name=name, service=service, application=f"Deployment {service}", **defaults | fields)
+    target = Target(name=name, service=service, **defaults | {"application": f"Deployment {service}"} | fields)
     samples = []
     for seq in range((end - START) * RATE):
         at = START + seq / RATE
@@ -119,7 +119,7 @@ def result_of(application: Application, recorded: Trial, **fields: Any) -> Resul
     defaults = {
         "fault": FAULTS[planned.scenario] if planned.scenario else "F-60",
         "target": f"Node {planned.targets[0]}" if planned.hits_nodes else "Pods",
-        "hit": [f"{kind} {name}" for name in hit for kind in ("Deployment", "Service")],
+        "hit": [reference for name in hit for reference in (str(application.services[name].app), f"Service {name}")],
         "healed": "2026-01-31T09:30:20Z",
     }
     if planned.kind is Scenario.CONTROL_PLANE:  # it hits no pod, but its block has probes of its own
@@ -167,6 +167,7 @@ class Rehearsal:
                 self.untested = [*findings.unmeasured.values(), *plan.untested]
                 return self
             self.faults.append(planned := plan.faults[0])
+            application = application.about(planned.workload)
             recorded = record(planned)
             result = result_of(application, recorded or trial(planned), **fields)
             findings.add(application, planned, concluded(result), recorded)
