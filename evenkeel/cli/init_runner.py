@@ -24,8 +24,8 @@ from evenkeel.audit.opening import NO_CLUSTER, InputOptions, open_input, unreada
 from evenkeel.audit.waivers import today
 from evenkeel.base import profile as profiles
 from evenkeel.base.confidentiality import own_files
-from evenkeel.base.inputs import work_tree
-from evenkeel.base.profile import baseline, baseline_runs, policy_file
+from evenkeel.base.inputs import bounded_file, bounded_yaml, work_tree
+from evenkeel.base.profile import baseline, baseline_edit, baseline_runs, policy_file
 from evenkeel.base.profile.acceptance import WEAKNESS_KINDS
 from evenkeel.base.profile.baseline import Baseline
 from evenkeel.base.profile.environments import DeclaredEnvironment
@@ -223,10 +223,12 @@ def _with_declaration(subject: InitInput) -> str:
         Path(path).resolve() for path in subject.source.manifests
     }:
         return ""
-    text = policy.read_text(encoding="utf-8")
+    text = bounded_yaml.read_file(policy)
     if "environments" in (yaml.safe_load(text) or {}) or not subject.declarations:
         return ""
-    extended = "\n".join([text, *first_policy.environment_lines(subject.declarations), ""])
+    extended = ("\r\n" if "\r\n" in text else "\n").join(
+        [text, *first_policy.environment_lines(subject.declarations), ""]
+    )
     try:
         yaml.safe_load(extended)
     except yaml.YAMLError:  # nothing can be appended to a policy in flow style
@@ -263,12 +265,12 @@ def prune(subject: InitInput) -> list[str]:
     if subject.source.namespace:
         exit_with_error("--prune would take other namespaces for fixed; leave out --namespace")
     path = _named_baseline(subject.policy_path)
-    before = baseline.read(path)
+    before, text = baseline.read(path), bounded_yaml.read_file(path)
     audits = subject.audit(path)
     _require_service(audits)
     after = reduce(baseline_runs.prune, audits, before)
     if after != before:
-        _write(path, baseline.render(after))
+        _write(path, baseline_edit.pruned_text(text, before, after))
     lines = [f"Removed {count(len(before.entries) - len(after.entries), 'line')} from {path}."]
     lines.append(f"Left: {_describe_debt(after)}.")
     # Name what these audits could not check: other environments, and weaknesses, which only a real fault shows.
@@ -305,17 +307,17 @@ def _new_file(path: Path, text: str) -> Iterator[None]:
 @contextmanager
 def _changed_file(path: Path, text: str) -> Iterator[None]:
     """Replace the text of a file, and restore it if the block fails."""
-    before = path.read_bytes().decode()
+    before = path.read_bytes()
     _write(path, text)
     try:
         yield
     except BaseException:
-        _write(path, before)
+        own_files.rewrite(path, before)
         raise
 
 
 def _write(path: Path, text: str) -> None:
-    own_files.rewrite(path, text.encode())
+    own_files.rewrite(path, text.encode(bounded_file.encoding_of(path.read_bytes())))
 
 
 def _describe_draft(policy: Path, draft: first_policy.Draft) -> Iterator[str]:

@@ -17,7 +17,7 @@ from typing import Any
 
 import yaml
 
-from evenkeel.base.inputs import bounded_yaml
+from evenkeel.base.inputs import bounded_file, bounded_yaml
 from evenkeel.base.inputs.limits import MAX_RENDER_MIB, MIB
 from evenkeel.sources.model import SourceError
 from evenkeel.sources.repository import Repository
@@ -48,7 +48,7 @@ class ChartFiles:
 def metadata(contents: Mapping[str, bytes], name: str = "Chart.yaml") -> dict[str, Any]:
     """Return a file such as Chart.yaml with every scalar as text. It is empty if the file is missing or invalid."""
     try:
-        text = contents.get(name, b"").decode()
+        text = bounded_file.decode(contents.get(name, b""))
         bounded_yaml.check(text)
         # Aliases, which begin with `*`, can expand to a huge document, so they are checked before it is loaded.
         if "*" in text and (node := next(yaml.compose_all(text, _TextLoader), None)):

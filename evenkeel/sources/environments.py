@@ -93,7 +93,7 @@ def discover(paths: Sequence[str | Path], options: RenderOptions) -> list[Enviro
     check_links(files, options)
     if len(paths) == len(files) == 1 and files[0].is_file() and (snapshot := _saved_snapshot(files[0])) is not None:
         return [Environment(naming.WHOLE_INPUT, snapshot, rendered_from="snapshot")]
-    stdin_text = manifests.Reader().read_stream(sys.stdin) if len(files) < len(paths) else None
+    stdin_text = manifests.Reader().read_stream(sys.stdin.buffer) if len(files) < len(paths) else None
     archive = next(filter(archives.is_archive, files), None)
     if archive is None:
         try:
@@ -222,7 +222,7 @@ def _read_stdin(repository: Repository, top: Path, text: str) -> Part:
     field_lines.register_text(manifests.STDIN_NAME, text)
     if mentions_installer(text):
         return Part(repository, top, plain.parse_text(repository, Path(manifests.STDIN_NAME), text))
-    return Part.from_snapshot(repository, top, manifests.read([manifests.STDIN_PATH], io.StringIO(text)))
+    return Part.from_snapshot(repository, top, manifests.read([manifests.STDIN_PATH], io.BytesIO(text.encode())))
 
 
 def _assemble_all(groups: Sequence[Group], paths: Sequence[Path]) -> tuple[list[Environment], set[Path]]:

@@ -34,7 +34,7 @@ def read_text(repository: Repository, file: Path) -> str:
         content = bounded_file.read_regular_file(file, MAX_MANIFESTS_MIB.value * MIB, repository.root)
         if content is None:
             raise SourceError(str(MAX_MANIFESTS_MIB.exceeded(f"{name} is larger than")))
-        return content.decode().replace("\r\n", "\n")
+        return bounded_file.decode(content).replace("\r\n", "\n")
     except (OSError, UnicodeDecodeError) as error:
         raise SourceError(f"{name} could not be read: {getattr(error, 'strerror', None) or error}") from error
 

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from evenkeel.base.inputs import bounded_file
 from evenkeel.kube import unstructured
 from evenkeel.sources import chart_files, charts, sandbox, semver, values_schema
 from evenkeel.sources.chart_files import ChartFiles
@@ -53,7 +54,7 @@ def assemble(repository: Repository, path: Path) -> AssembledChart:
     chart = assembler.read(path)
     metadata = chart_files.metadata(chart.contents)
     # Helm never sees a library, so its type must be read as Helm would, with merge keys and tags.
-    documents = unstructured.parse_embedded_yaml(chart.contents["Chart.yaml"].decode(errors="replace"))
+    documents = unstructured.parse_embedded_yaml(bounded_file.decode(chart.contents["Chart.yaml"], "replace"))
     assembler.result.is_library = bool(documents) and unstructured.text(documents[0], "type") == "library"
     assembler.result.kubernetes_versions = str(metadata.get("kubeVersion", ""))
     if not assembler.result.is_library:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from evenkeel.audit import thresholds
 from evenkeel.audit.access.mesh import qualified_host, service_key
 from evenkeel.audit.fixtures import Expect, Mesh, Routes, control
+from evenkeel.base.timing.durations import duration_s
 from evenkeel.kube.objects.base import with_field_paths
 from evenkeel.kube.objects.gateway_api import Route
 from evenkeel.kube.objects.istio import (
@@ -22,7 +23,6 @@ from evenkeel.kube.objects.istio import (
 from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.snapshot.namespace_coverage import covers_kind, covers_namespace
-from evenkeel.kube.snapshot.views.control_plane import duration_s
 from evenkeel.kube.snapshot.views.operators import possible_owner
 from evenkeel.kube.snapshot.views.routes import is_mesh_route
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 import msgspec
 
 from evenkeel.audit.fixtures import ControlPlane, Expect, Profile, Snapshot, control
+from evenkeel.base.timing.durations import duration_s
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.snapshot.snapshot import Unreadable
 from evenkeel.kube.snapshot.views import balancers
-from evenkeel.kube.snapshot.views.control_plane import API_SERVER, duration_s, flag_values, flags, host_of
+from evenkeel.kube.snapshot.views.control_plane import API_SERVER, flag_values, flags, host_of
 from evenkeel.kube.unstructured import mappings, parse_embedded_yaml, text
 
 KUBECONFIG_SOURCES = (("kube-system", "kube-proxy", "kubeconfig.conf"), ("kube-public", "cluster-info", "kubeconfig"))

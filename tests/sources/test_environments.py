@@ -187,7 +187,7 @@ def test_files_in_an_archive_are_named_after_it(tmp_path: Path) -> None:
 
 
 def test_standard_input_is_read(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("sys.stdin", io.StringIO(deployment("web")))
+    monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(deployment("web").encode())))
     assert replicas(read_environments(["-"], RenderOptions())) == {".": {"web": 1}}
 
 

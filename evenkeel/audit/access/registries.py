@@ -9,10 +9,10 @@ from dataclasses import dataclass
 from functools import lru_cache
 from typing import Any
 
+from evenkeel.base.timing.durations import duration_s
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.snapshot.snapshot import View
-from evenkeel.kube.snapshot.views.control_plane import duration_s
 from evenkeel.kube.snapshot.views.software import Software, find_by_image
 from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
 from evenkeel.kube.unstructured import parse_embedded_yaml

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import errno
+import json
 import os
 import stat
 from collections.abc import Iterator
@@ -51,7 +52,17 @@ def read_text(path: Path, trusted: Path | None = None) -> str:
     content = read_regular_file(path, MAX_MANIFESTS_MIB.value * MIB, trusted)
     if content is None:
         raise OSError(errno.EFBIG, str(MAX_MANIFESTS_MIB.exceeded("the file is larger than")), str(path))
-    return content.decode(errors="replace").replace("\r\n", "\n").replace("\r", "\n")
+    return decode(content, "replace").replace("\r\n", "\n").replace("\r", "\n")
+
+
+def encoding_of(content: bytes) -> str:
+    """Return the codec of a YAML or JSON file, such as UTF-16 as PowerShell writes it. Both formats have one rule."""
+    return json.detect_encoding(content)
+
+
+def decode(content: bytes, errors: str = "strict") -> str:
+    """Return the text of a YAML or JSON file, without a byte order mark. Raises `UnicodeDecodeError`."""
+    return content.decode(encoding_of(content), errors)
 
 
 @contextmanager

@@ -132,7 +132,7 @@ def load_file(path: Path) -> Any:
     """Return the only YAML document of a file that the user named, or None. The file may be a pipe.
 
     Raises:
-        yaml.YAMLError: The file is too large, is not UTF-8, or is rejected by `load`.
+        yaml.YAMLError: The file is too large, is not Unicode, or is rejected by `load`.
         OSError: The file can't be read.
     """
     return load(read_file(path))
@@ -144,7 +144,7 @@ def read_file(path: Path) -> str:
     if content is None:
         raise YamlLimitError(str(MAX_MANIFESTS_MIB.exceeded("the file is larger than")))
     try:
-        return content.decode()
+        return bounded_file.decode(content)
     except UnicodeDecodeError as error:
         raise yaml.YAMLError(str(error)) from error
 
@@ -168,8 +168,8 @@ def describe_error(error: yaml.YAMLError) -> str:
     return message
 
 
-def load(text: str) -> Any:
-    """Return the only document of `text`, or None. Empty documents are skipped.
+def load(text: str, prepare: Callable[[yaml.Node], None] | None = None) -> Any:
+    """Return the only document of `text`, or None. Empty documents are skipped. `prepare` may edit its nodes.
 
     Raises:
         yaml.YAMLError: The text is invalid or too large, or a part of it would be ignored: a second document, or the
@@ -188,6 +188,8 @@ def load(text: str) -> Any:
             raise yaml.MarkedYAMLError(problem="the file has more than one document", problem_mark=nodes[1].start_mark)
         check_aliases(nodes[0])
         _check_keys(nodes[0])
+        if prepare is not None:
+            prepare(nodes[0])
         return loader.construct_document(nodes[0])
     finally:
         loader.dispose()

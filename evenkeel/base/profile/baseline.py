@@ -180,12 +180,14 @@ def read(path: Path) -> Baseline:
 
 def render(baseline: Baseline) -> str:
     """Return the text of a baseline file. It has one line for each entry, so that a diff shows whole entries."""
-    document = msgspec.to_builtins(baseline, builtin_types=[date])
-    lines = [f"version: {document.pop('version')}"]
-    for section, entries in document.items():
-        lines += [f"{section}:", *sorted(f"  - {_flow_style(entry)}" for entry in entries)] if entries else []
+    sections = msgspec.structs.asdict(baseline)
+    lines = [f"version: {sections.pop('version')}"]
+    for section, entries in sections.items():
+        lines += [f"{section}:", *sorted(f"  - {flow_style(entry)}" for entry in entries)] if entries else []
     return HEADER + "\n".join(lines) + "\n"
 
 
-def _flow_style(entry: Mapping[str, object]) -> str:
-    return yaml.safe_dump(entry, default_flow_style=True, sort_keys=False, width=float("inf")).strip()
+def flow_style(entry: Entry) -> str:
+    """Return an entry as one line of YAML."""
+    values = msgspec.to_builtins(entry, builtin_types=[date])
+    return yaml.safe_dump(values, default_flow_style=True, sort_keys=False, width=float("inf")).strip()

@@ -14,9 +14,10 @@ _MAY_HOLD_SECRETS = ("prometheus", "grafana", "traffic", "probes", "environments
 _EXPECTED = {
     "report_only": "expected the sources of an environment; to only report one, declare it with `gate: false`",
     "expires": "expected a date, such as 2027-03-31",
-    "max_outage": "expected a duration, such as 30s or 2m",
     "probes": "expected a list for each NAMESPACE/SERVICE",
 }
+_DURATIONS = ("max_outage", "serves_after_sigterm", "client_keepalive")
+_EXPECTED_DURATION = "expected a duration, such as 30s, 500ms or 1m30s"
 _EXPECTED_ADDRESS = "expected NAMESPACE/SERVICE[:PORT], or a text that has it in braces"
 
 
@@ -67,6 +68,8 @@ def _join(key: str, name: object) -> str:
 def _describe(error: msgspec.ValidationError, key: str, value: Any) -> str:
     message = str(error).replace("`", "").partition(" - at ")[0].partition(", got ")[0]
     message = _EXPECTED.get(key.rpartition(".")[2], message[0].lower() + message[1:])
+    if key.rpartition(".")[2] in _DURATIONS or (isinstance(value, str) and key.endswith("_s")):
+        message = _EXPECTED_DURATION
     message = _EXPECTED_ADDRESS if key.startswith("addresses.") else message
     is_quotable = key.partition(".")[0] not in _MAY_HOLD_SECRETS and not isinstance(value, dict | list)
     return f"{key}: {message}".removeprefix(": ") + (f", got {value!r}" if is_quotable else "")

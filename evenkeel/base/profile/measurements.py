@@ -16,7 +16,7 @@ import msgspec
 import yaml
 
 from evenkeel.base.confidentiality import own_files
-from evenkeel.base.inputs import bounded_file, bounded_yaml
+from evenkeel.base.inputs import bounded_file, bounded_yaml, yaml_comments
 from evenkeel.base.inputs.limits import MIB
 from evenkeel.base.profile.fields import MeasuredDependency, Profile
 from evenkeel.base.profile.section import ProfileError, Section
@@ -93,7 +93,7 @@ def read(path: Path) -> tuple[MeasuredDependency, ...]:
         content = bounded_file.read_regular_file(path, MAX_FILE_MIB * MIB)
         if content is None:
             raise ProfileError(f"{path}: the file is larger than {MAX_FILE_MIB} MiB; {ADVICE}")
-        entries = msgspec.convert(bounded_yaml.load(content.decode()), _Document).dependencies
+        entries = msgspec.convert(bounded_yaml.load(bounded_file.decode(content)), _Document).dependencies
     except OSError as error:
         raise ProfileError(f"{path}: {error.strerror or error}; {ADVICE}") from error
     except yaml.YAMLError as error:
@@ -143,8 +143,10 @@ def record(path: Path, outcomes: Sequence[DependencyOutcome], date: datetime.dat
         return False
     entries = merge(read(path), outcomes, date or datetime.datetime.now(datetime.UTC).date())
     document = msgspec.json.decode(msgspec.json.encode(_Document(1, tuple(entries))))
+    text = HEADER + yaml.safe_dump(document, sort_keys=False, width=120)
     try:
-        own_files.rewrite(path, (HEADER + yaml.safe_dump(document, sort_keys=False, width=120)).encode())
+        earlier = bounded_file.read_text(path) if path.exists() else ""
+        own_files.rewrite(path, yaml_comments.carry_over(earlier, text).encode())
     except OSError as error:
         raise ProfileError(f"{path} can't be written: {error.strerror}; name another with --dependencies") from error
     return True

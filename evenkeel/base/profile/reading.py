@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.inputs import bounded_yaml
 from evenkeel.base.installation import content
+from evenkeel.base.profile import numbers
 from evenkeel.base.profile.fields import Profile, Source
 from evenkeel.base.profile.key_errors import find_errors
 from evenkeel.base.profile.section import ProfileError, Section
@@ -64,6 +65,11 @@ def from_dict(values: Mapping[str, Any]) -> Profile:
     return msgspec.convert(values, Profile, strict=False)
 
 
+def parse(text: str) -> Any:
+    """Return the values in the text of a policy or a baseline. It raises like `bounded_yaml.load`."""
+    return bounded_yaml.load(text, numbers.reinterpret)
+
+
 def read_file(path: Path, schema: type[Section]) -> tuple[dict[str, Any], Source]:
     """Return the values of a YAML file, which are valid for `schema`, and their lines. An empty file has none.
 
@@ -72,7 +78,7 @@ def read_file(path: Path, schema: type[Section]) -> tuple[dict[str, Any], Source
     """
     try:
         text = bounded_yaml.read_file(path)
-        values = bounded_yaml.load(text)
+        values = parse(text)
     except OSError as error:
         raise ProfileError(f"{path}: {error.strerror or error}; check the path of the file") from error
     except yaml.YAMLError as error:

@@ -18,6 +18,7 @@ import msgspec
 
 from evenkeel.base.profile.fields import Profile
 from evenkeel.base.profile.section import Section
+from evenkeel.base.timing import durations
 
 SCHEMA_FILE = "evenkeel.schema.json"
 PAGE_FILE = "policy-keys.md"
@@ -68,11 +69,23 @@ def _documented(schema: dict[str, Any], section: type[Section]) -> dict[str, Any
     """Return a section's schema without its derived fields, and with the docstrings added as descriptions."""
     docstrings = dict(pair for base in reversed(section.__mro__) if issubclass(base, Section) for pair in _docs(base))
     properties = {
-        name: _without_nested_default(field) | ({"description": docstrings[name]} if name in docstrings else {})
+        name: _with_durations(name, _without_nested_default(field))
+        | ({"description": docstrings[name]} if name in docstrings else {})
         for name, field in schema["properties"].items()
         if name not in section.DERIVED
     }
     return schema | {"description": " ".join(inspect.cleandoc(section.__doc__ or "").split()), "properties": properties}
+
+
+def _with_durations(name: str, field: dict[str, Any]) -> dict[str, Any]:
+    """Return the schema of a field, with a duration as an alternative wherever `numbers` reads one as seconds."""
+    if name == "budgets" and "additionalProperties" in field:
+        return field | {"additionalProperties": _with_durations(name, field["additionalProperties"])}
+    if name != "budgets" and not name.endswith("_s"):
+        return field
+    default = {"default": field["default"]} if "default" in field else {}
+    options = field.get("anyOf") or [{key: value for key, value in field.items() if key != "default"}]
+    return {"anyOf": [*options, {"type": "string", "pattern": durations.PATTERN}], **default}
 
 
 def _without_nested_default(field: dict[str, Any]) -> dict[str, Any]:

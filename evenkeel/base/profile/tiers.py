@@ -11,18 +11,18 @@ from msgspec import Meta
 
 from evenkeel.base.profile.section import Section
 from evenkeel.base.result.matrix import STANDARD_TIER, Scenario
+from evenkeel.base.timing import durations
 from evenkeel.base.wording import did_you_mean
 
 BEST_EFFORT = "best-effort"
 
-_SECONDS_PER_UNIT = {"s": 1, "m": 60, "h": 3_600}
-Duration = Annotated[float, Meta(ge=0)] | Annotated[str, Meta(pattern=r"^\d+(\.\d+)?[smh]$")]
+Duration = Annotated[float, Meta(ge=0)] | Annotated[str, Meta(pattern=durations.PATTERN)]
 ScenarioLabel = Annotated[str, Meta(extra_json_schema={"enum": [scenario.label for scenario in Scenario]})]
 
 
 def duration_s(duration: Duration) -> float:
     """Return a duration of the policy in seconds."""
-    return float(duration[:-1]) * _SECONDS_PER_UNIT[duration[-1]] if isinstance(duration, str) else duration
+    return durations.parse_duration(duration.strip()) if isinstance(duration, str) else duration
 
 
 class Tier(Section, frozen=True):
@@ -35,8 +35,8 @@ class Tier(Section, frozen=True):
     """Its Services and workloads, as globs of NAMESPACE/NAME. Where tiers overlap, a name that is written out takes
     precedence over a pattern, and then the stricter tier."""
     max_outage: Duration | None = None
-    """The longest time in which requests may fail, such as 0s, 30s or 2m, whatever the cause. Without it the limit is
-    `recovery_budget_s`, and what no manifest can change does not count."""
+    """The longest time in which requests may fail, such as 500ms or 1m30s, whatever the cause. Without it the limit
+    is `recovery_budget_s`, and what no manifest can change does not count."""
     survive: tuple[ScenarioLabel, ...] | None = None
     """The scenarios in which the limit applies. The default is all of them, except `zone` for manifests, which do not
     show whether there are zones."""

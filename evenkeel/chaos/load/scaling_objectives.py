@@ -15,13 +15,14 @@ from contextlib import suppress
 import msgspec
 
 from evenkeel.audit.application.probes import period_s
+from evenkeel.base.timing.durations import duration_s
 from evenkeel.chaos.load.sampler import SampledDeployment
 from evenkeel.kube.metrics_api import metrics_deployment
 from evenkeel.kube.objects.pod import Container, Pod
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, RestError, resource_path
-from evenkeel.kube.snapshot.views.control_plane import CONTROLLER_MANAGER, duration_s, flags
+from evenkeel.kube.snapshot.views.control_plane import CONTROLLER_MANAGER, flags
 from evenkeel.kube.unstructured import integer, mapping, mappings
 from evenkeel.model.simulation.horizontal_scaling import METRICS_DELAY_S
 from evenkeel.model.simulation.timings import Timings

@@ -16,6 +16,7 @@ from statistics import fmean
 
 from evenkeel.base import progress
 from evenkeel.base.profile.fields import MAX_LOCUST_USERS
+from evenkeel.base.timing.durations import duration_s
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
 from evenkeel.chaos.load import own_service, scale_down_window, scaling_confirmation
@@ -33,7 +34,6 @@ from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import RestError, resource_path
 from evenkeel.kube.snapshot.usage import WHOLE_POD
-from evenkeel.kube.snapshot.views.control_plane import duration_s
 from evenkeel.kube.snapshot.views.usage import millicores
 from evenkeel.kube.unstructured import parse_time
 from evenkeel.model.simulation.builders.scaling import cpu_targets

@@ -21,6 +21,7 @@ from evenkeel.base.profile.fields import MAX_LOCUST_USERS, Traffic
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.measurement import LOAD_CHECK
 from evenkeel.base.result.model import parse_timestamp
+from evenkeel.base.timing.durations import duration_s
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
@@ -33,7 +34,6 @@ from evenkeel.kube.prometheus.client import PrometheusError
 from evenkeel.kube.snapshot import cpu_usage
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views import usage
-from evenkeel.kube.snapshot.views.control_plane import duration_s
 from evenkeel.model.simulation.load import Load
 
 SATURATION_CHECK = "prometheus-saturation"

@@ -6,7 +6,7 @@ import os
 import sys
 from collections.abc import Iterable, Iterator
 from pathlib import Path
-from typing import Any, TextIO
+from typing import Any, BinaryIO
 
 import msgspec
 import yaml
@@ -60,20 +60,24 @@ class Reader:
             content = bounded_file.read_regular_file(path, self._remaining_bytes, root)
             # None means that the file is larger than the remaining bytes. Counting one byte more raises the error.
             self._count_bytes(self._remaining_bytes + 1 if content is None else len(content))
-            return (content or b"").decode().replace("\r\n", "\n")
+            return bounded_file.decode(content or b"").replace("\r\n", "\n")
         except (OSError, UnicodeDecodeError) as error:
             self.problems.append(Problem(file=str(path), message=f"could not be read: {error}"))
             return None
 
-    def read_stream(self, source: TextIO) -> str:
+    def read_stream(self, source: BinaryIO) -> str:
         """Return all text of a stream.
 
         Raises:
             LimitError: The manifests exceed the total size limit.
+            OSError: It is not Unicode.
         """
-        text = source.read(self._remaining_bytes + 1)
-        self._count_bytes(len(text))
-        return text
+        content = source.read(self._remaining_bytes + 1)
+        self._count_bytes(len(content))
+        try:
+            return bounded_file.decode(content).replace("\r\n", "\n")
+        except UnicodeDecodeError as error:
+            raise OSError(f"{STDIN_NAME} could not be read: {error}; send it as UTF-8") from error
 
     def _count_bytes(self, size: int) -> None:
         self._remaining_bytes -= size
@@ -193,7 +197,7 @@ def yaml_problem(error: yaml.YAMLError, file: str, text: str, first: int) -> Pro
     return Problem(file=file, line=mark.line + first if mark else first, message=f"broken YAML: {message}")
 
 
-def read(paths: Iterable[str | Path], stdin: TextIO | None = None, root: Path | None = None) -> Snapshot:
+def read(paths: Iterable[str | Path], stdin: BinaryIO | None = None, root: Path | None = None) -> Snapshot:
     """Read a snapshot from files and directories. The path `-` means standard input.
 
     `root` is the root of their repository, within which symbolic links are followed. Large inputs are parsed in worker
@@ -208,7 +212,7 @@ def read(paths: Iterable[str | Path], stdin: TextIO | None = None, root: Path | 
         texts: list[SourceText] = []
         for path in paths:
             if str(path) == STDIN_PATH:
-                text = reader.read_stream(stdin or sys.stdin)
+                text = reader.read_stream(stdin or sys.stdin.buffer)
                 field_lines.register_text(STDIN_NAME, text)
                 texts.append((text, STDIN_NAME, 1))
             else:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import codecs
 import os
 import pkgutil
 import re
@@ -46,7 +45,7 @@ class DumpFiles:
 
 
 def read_text(file: Path) -> str:
-    """Return the text of a file in UTF-8, or in UTF-16 as PowerShell redirects it. Logs may hold invalid bytes.
+    """Return the text of a file. Logs may hold invalid bytes.
 
     Raises:
         OSError: The file can't be read.
@@ -55,8 +54,7 @@ def read_text(file: Path) -> str:
     content = bounded_file.read_regular_file(file, MAX_MANIFESTS_MIB.value * MIB)
     if content is None:
         raise MAX_MANIFESTS_MIB.exceeded(f"{file} is larger than")
-    is_utf16 = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    return content.decode("utf-16" if is_utf16 else "utf-8-sig", errors="replace").replace("\r\n", "\n")
+    return bounded_file.decode(content, "replace").replace("\r\n", "\n")
 
 
 def find_dump(paths: Sequence[Path], stdin_text: str | None) -> DumpFiles | None:
@@ -201,7 +199,7 @@ def _files(directory: Path) -> Iterator[Path]:
 def _is_kubectl_output(file: Path) -> bool:
     try:
         with bounded_file.open_regular_file(file) as content:
-            head = content.read(200).replace(b"\0", b"").lstrip(codecs.BOM_UTF16_LE + codecs.BOM_UTF8)
+            head = bounded_file.decode(content.read(200), "replace").encode()
     except OSError:
         return False
     return _KUBECTL_OUTPUT.match(head) is not None and file.name != "logs.txt"

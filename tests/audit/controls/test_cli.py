@@ -170,7 +170,7 @@ def test_unknown_fails_only_when_strict(run: Run, tmp_path: Path) -> None:
 
 
 def test_manifests_are_read_from_standard_input(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(sys, "stdin", io.StringIO(ONE_REPLICA))
+    monkeypatch.setattr(sys, "stdin", io.TextIOWrapper(io.BytesIO(ONE_REPLICA.encode())))
     result = run("audit", "-", "--controls", "APP-01")
     assert result.code == 1
     assert "standard input:5" in result.out

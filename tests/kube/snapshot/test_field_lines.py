@@ -165,7 +165,7 @@ def test_the_cache_is_bounded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
 
 
 def test_field_lines_work_for_standard_input() -> None:
-    snapshot = manifests.read(["-"], io.StringIO(TWO_DOCUMENTS))
+    snapshot = manifests.read(["-"], io.BytesIO(TWO_DOCUMENTS.encode()))
     web = next(obj for objects in snapshot.objects.values() for obj in objects if obj.kind == "Deployment")
     assert Finding(WEB, "spec.replicas", 1, "too few", web).line == 19
 

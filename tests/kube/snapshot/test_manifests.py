@@ -44,7 +44,7 @@ def test_many_documents_lists_and_json_are_all_read(tmp_path: Path) -> None:
 
 
 def test_a_dash_reads_standard_input() -> None:
-    snapshot = manifests.read(["-"], io.StringIO(DEPLOYMENT))
+    snapshot = manifests.read(["-"], io.BytesIO(DEPLOYMENT.encode()))
     assert snapshot.list_objects(Deployment)[0].file == "standard input"
 
 

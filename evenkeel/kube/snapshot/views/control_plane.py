@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from evenkeel.base.timing.durations import duration_s as duration_s
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.snapshot import NotApplicable, Snapshot, Unreadable, View
@@ -51,20 +52,6 @@ def parse_minor(version: str) -> int | None:
     """Return the minor number of a Kubernetes version such as `v1.29.4-eks`, or None if the text is no version."""
     match = re.match(r"v?1\.(\d{1,4})", version)
     return int(match[1]) if match is not None else None
-
-
-def duration_s(text: str) -> float | None:
-    """Parse a Go duration such as `1m30s` or `500ms` into seconds, or return None if it is invalid."""
-    if text in ("0", ""):
-        return 0.0 if text else None
-    parts = _DURATION.findall(text)
-    if not parts or "".join(number + unit for number, unit in parts) != text:
-        return None
-    return sum(float(number) * _UNITS[unit] for number, unit in parts)
-
-
-_DURATION = re.compile(r"(?<![0-9.])([0-9.]+)(ms|us|µs|ns|h|m|s)")
-_UNITS = {"h": 3600.0, "m": 60.0, "s": 1.0, "ms": 1e-3, "us": 1e-6, "µs": 1e-6, "ns": 1e-9}
 
 
 def component_of(pod: Pod) -> str:

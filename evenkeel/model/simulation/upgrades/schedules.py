@@ -10,8 +10,8 @@ from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
+from evenkeel.base.timing.durations import duration_s
 from evenkeel.kube import unstructured
-from evenkeel.kube.snapshot.views.control_plane import duration_s
 
 MAX_PERIODS = 1000
 """After this many active periods without a pause between them, there is taken to be none."""

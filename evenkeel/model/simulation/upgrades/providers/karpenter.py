@@ -17,12 +17,12 @@ from datetime import datetime
 from functools import partial
 from typing import Any, NamedTuple
 
+from evenkeel.base.timing.durations import duration_s
 from evenkeel.base.wording import join_truncated
 from evenkeel.kube import unstructured
 from evenkeel.kube.node_matching import tolerates
 from evenkeel.kube.objects.cluster import Taint
 from evenkeel.kube.objects.operations import KarpenterNodePool
-from evenkeel.kube.snapshot.views.control_plane import duration_s
 from evenkeel.model.scheduling import scheduler
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation import cloud, node_templates
