@@ -122,7 +122,8 @@ def omission(
 
 def describe_throttling(requests: Requests) -> str:
     """Say that a rate limit has kept a client from measuring, and what to do."""
-    return f"{requests.name} was {THROTTLED_REASON}; {RATE_ADVICE}"
+    advice = "exempt its user from the rate limit" if requests.is_users else RATE_ADVICE
+    return f"{requests.name} was {THROTTLED_REASON}; {advice}"
 
 
 def _stops_pods(subject: Subject) -> bool:

@@ -48,7 +48,7 @@ from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
 from evenkeel.chaos.prove.repair import Repairer
 from evenkeel.chaos.prove.scenarios import PAUSE_S, ScenarioStep
 from evenkeel.chaos.prove.traffic import PlanTraffic
-from evenkeel.chaos.prove.trial import CLIENT_STEADY_S, Trial
+from evenkeel.chaos.prove.trial import CLIENT_STEADY_S, Requests, Trial
 from evenkeel.chaos.result import checked
 from evenkeel.kube.clusters.cluster import ClusterError
 
@@ -227,11 +227,9 @@ class Executor:
         return [failed.name for failed in control_group.failed_members(since, application)]
 
     def _require_no_throttling(self, application: Application, fault: PlannedFault) -> None:
-        """Raise `UnmeasuredError` if a rate limit holds back a probe that reaches one of the fault's services."""
+        """Raise `UnmeasuredError` if a rate limit holds back a client that reaches one of the fault's services."""
         for requests in (requests for requests in self.traffic.requests() if requests.is_throttled):
-            reached = [
-                subject for subject in fault.subjects if requests.service in application.callers_of(subject.service)
-            ]
+            reached = [subject for subject in fault.subjects if _may_reach(application, requests, subject.service)]
             if reached:
                 raise UnmeasuredError(reached, coverage.describe_throttling(requests))
 
@@ -497,6 +495,12 @@ class Executor:
             self.traffic.wait_until_steady(starting, healthy + start_s - time.monotonic(), since=healthy)
             if starting.isdisjoint(self.traffic.failing()):  # their callers can recover only from now on
                 self.traffic.wait_until_steady(awaited, RESPOND_WITHIN_S, since=healthy)
+
+
+def _may_reach(application: Application, requests: Requests, service: str) -> bool:
+    if requests.is_users:
+        return application.may_need(requests.entries, [service])
+    return requests.service in application.callers_of(service)
 
 
 def _has_ended_early(block: Block) -> bool:

@@ -46,7 +46,7 @@ class Requests:
     target: Target | None = None  # the probe's configuration; None for a journey or a locustfile
     journey: str = ""  # PATH::NAME
     entries: frozenset[str] = frozenset()  # the services to which a journey connects; empty if that is not known
-    throttled: Sequence[float] = ()  # when a probe was refused with status 429, or held back after that
+    throttled: Sequence[float] = ()  # when a call was refused with status 429, or held back after that
 
     @property
     def is_users(self) -> bool:

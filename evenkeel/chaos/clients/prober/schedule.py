@@ -11,19 +11,14 @@ import itertools
 import time
 from collections.abc import Callable
 from http import HTTPStatus
-from math import inf
 
+from evenkeel.chaos.clients.backoff import Backoff
 from evenkeel.chaos.clients.prober import api, grpc, http, transport
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome, Sample
 from evenkeel.kube.connection.endpoint import Endpoint
 
 TIMER_TOLERANCE_S = 0.0005  # the loop's timers have a resolution of 1 ms, so waking this early counts as on time
-# The pause after status 429, as in prober.c. It doubles each time, until the target has gone `CALM_S` without one.
-FIRST_PAUSE_S = 1.0
-MAX_PAUSE_S = 32.0
-CALM_S = 60.0
-MAX_RETRY_AFTER_S = 3600.0
 CONNECTION_TYPES: dict[str, type[transport.Connection]] = {
     "http": http.HttpConnection,
     "grpc": grpc.GrpcConnection,
@@ -62,8 +57,7 @@ class ProbeScheduler:
         self._idle: list[transport.Connection] = []
         self._in_flight: set[asyncio.Task[None]] = set()
         self._endpoint: Endpoint | None = None
-        self._pause_s = 0.0
-        self._paused_until = -inf
+        self._backoff = Backoff()
 
     def set_endpoint(self, endpoint: Endpoint | None) -> None:
         """Send further probes with the endpoint's credentials, if the target is on the API server."""
@@ -90,7 +84,7 @@ class ProbeScheduler:
             if now - due > self._target.interval_s:
                 self._record(Sample.of(self._target.name, seq, due, now, now, ProbeOutcome.SKIPPED))
                 continue
-            if now < self._paused_until:
+            if self._backoff.is_paused(now):
                 self._record(Sample.of(self._target.name, seq, due, now, now, ProbeOutcome.THROTTLED))
                 continue
             probe = asyncio.create_task(self._probe(seq, due))
@@ -119,7 +113,7 @@ class ProbeScheduler:
             status, content = response.status, response.content
             outcome = self._classify(response, started)
             if outcome is ProbeOutcome.THROTTLED:
-                self._back_off(response.retry_after_s)
+                self._backoff.refused(time.monotonic(), response.retry_after_s)
         except asyncio.CancelledError:
             outcome = ProbeOutcome.ABANDONED
         except Exception as error:
@@ -130,13 +124,6 @@ class ProbeScheduler:
                 self._idle.append(connection)
             else:
                 connection.drop()
-
-    def _back_off(self, retry_after_s: float) -> None:
-        now = time.monotonic()
-        if now >= self._paused_until:  # otherwise the request was in flight when the pause began
-            has_calmed = now - self._paused_until > CALM_S
-            self._pause_s = FIRST_PAUSE_S if has_calmed else min(2 * self._pause_s, MAX_PAUSE_S)
-            self._paused_until = now + max(self._pause_s, min(retry_after_s, MAX_RETRY_AFTER_S))
 
     async def _connection(self) -> transport.Connection:
         """Return an idle connection that is still usable, or else open a new one."""

@@ -32,7 +32,7 @@
  * Times are microseconds since the start by CLOCK_BOOTTIME, which can't be set and keeps running during a suspend.
  * Outcomes and contents are those of ../sample.py. Probes are sent when they are due, without waiting for earlier ones.
  * A probe that is more than one interval late is not sent, and is logged as SKIPPED. After status 429 a target pauses as
- * in ../schedule.py, and the probes that are due meanwhile are logged as THROTTLED.
+ * in backoff.py, and the probes that are due meanwhile are logged as THROTTLED.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
