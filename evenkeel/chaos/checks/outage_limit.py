@@ -24,7 +24,7 @@ class ClientLimits(Struct, frozen=True):
     """For each application under test, such as "Deployment shop/web", its Services by NAMESPACE/NAME."""
     must_survive: bool = False  # a test asserts that the applications survive the fault
     max_outage_s: float | None = None  # the limit that a test asserts, which overrides the policy's
-    replicated: frozenset[str] = frozenset()  # the applications that the fault targets, and that have several pods
+    replicated: frozenset[str] = frozenset()  # the applications that a rollout updates, and that have several pods
 
     def of_probe(self, policy: Profile, target: Target) -> OutageLimit:
         """Return the longest outage allowed for a probe.

@@ -2,22 +2,30 @@
 
 from __future__ import annotations
 
+import dataclasses
+import time
 from functools import partial
+from math import inf
 from types import SimpleNamespace
 from unittest.mock import MagicMock
 
 import pytest
+from msgspec.structs import replace
 
 from evenkeel.base import profile
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, WeaknessKind
+from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.experiment_run import Injection
 from evenkeel.chaos.experiment.steps import unaccepted_outage
+from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.prove import execution
 from evenkeel.chaos.prove.execution import Executor
+from evenkeel.kube.rest import Rest
 from tests.chaos.prove.applications import application, cell, service
-from tests.chaos.prove.trials import START, Failing, Rehearsal, fault, hanging, journey, requests, trial
+from tests.chaos.prove.trials import RATE, START, Failing, Rehearsal, fault, hanging, journey, requests, trial
 
 WEB, API, DB = "shop/web", "shop/api", "shop/db"
 SHOP = application(
@@ -78,3 +86,27 @@ def test_a_stopped_fault_confirms_its_weakness_without_a_second_outage():
     )
     assert [weakness.kind for weakness in run.findings.weaknesses.confirmed] == [WeaknessKind.LIMIT_EXCEEDED]
     assert (len(run.faults), run.exit_code) == (1, 1)
+
+
+@pytest.mark.integration(waits=True)
+def test_a_stopped_fault_of_a_plan_keeps_its_trial(api, settings, monkeypatch):
+    monkeypatch.setattr(ongoing_outages, "CLEARLY_OVER_S", 0.0)
+    monkeypatch.setattr(execution, "WATCH_S", 0.0)
+    web = "reference/web"
+    shop = application(service(web, cell(Scenario.POD, allowed_s=1), replicas=4))
+    probe = requests(web)
+    api.replaces_pods, api.app_outage_s, start = False, 3600, time.monotonic() - 5
+
+    def sent():
+        now, killed = time.monotonic(), api.app_recovers_at - api.app_outage_s if api.app_recovers_at else inf
+        times = (start + seq / RATE for seq in range(int((now - start) * RATE)))
+        calls = [Call(probe.name, at, 0.01, "refused" if at > killed else "") for at in times]
+        return [dataclasses.replace(probe, history=CallHistory(calls, start, now))]
+
+    traffic = MagicMock(requests=sent, pods=list, failing=set, noise={}, given_up=set())
+    traffic.context.rest = Rest.for_cluster(settings.open_cluster())
+    repairer = MagicMock(broken=set(), was_interrupted=lambda: False, after=lambda _, recorded, **__: recorded)
+    [block], recorded = Executor(traffic, repairer).run(shop, fault(Scenario.POD, web), replace(settings, app_url=""))
+    assert recorded.was_stopped
+    assert 1 < recorded.lifted - recorded.injected < 10
+    assert block.conclusion().result().verdict == "fail"
