@@ -24,6 +24,7 @@ from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.addresses.process import forwarder
+from evenkeel.chaos.clients.backoff import Backoff
 from evenkeel.chaos.clients.functions.burst import Burst
 from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement, require_address
 from evenkeel.chaos.clients.prober.config import Target
@@ -70,7 +71,7 @@ class PlanTraffic:
         self.targets: Sequence[Target] = ()
         self.clients = self._expected_clients(application)
         self.responses: dict[str, ServiceResult] = {}  # by service, before any fault
-        self._journeys = [Journey(reference) for reference in self._profile.journeys]
+        self._journeys = [Journey(reference, backoff=Backoff()) for reference in self._profile.journeys]
         self._overlapping: list[Journey] = []
         self._services_by_port: dict[int, str] = {}
         self._locust: UserTraffic | None = None
@@ -315,6 +316,7 @@ class PlanTraffic:
                 journey.history(self._started),
                 journey=journey.reference,
                 entries=self.entries(journey.name),
+                throttled=journey.schedule.throttled[:],
             )
             for journey in self._journeys
         ]

@@ -25,6 +25,7 @@ from msgspec.structs import replace
 from evenkeel.base.confidentiality import free_text
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.clients.addresses.process import forwarder, measured
+from evenkeel.chaos.clients.backoff import Backoff
 from evenkeel.chaos.clients.functions import connections, private_output, settling
 from evenkeel.chaos.clients.functions.burst import Burst
 from evenkeel.chaos.clients.functions.caller import Attempt, name_of
@@ -52,10 +53,17 @@ class Journey:
         ValueError: `rate` or `timeout_s` is not a positive, finite number.
     """
 
-    def __init__(self, source: str | Callable[[], object], *, rate: float = 2, timeout_s: float = 10) -> None:
+    def __init__(
+        self,
+        source: str | Callable[[], object],
+        *,
+        rate: float = 2,
+        timeout_s: float = 10,
+        backoff: Backoff | None = None,
+    ) -> None:
         self.reference = source if isinstance(source, str) else ""
         self.name = _last_part(source) if isinstance(source, str) else name_of(source)
-        self.schedule = Schedule(self.name, lambda _: self._call(), rate, timeout_s, self._judge)
+        self.schedule = Schedule(self.name, lambda _: self._call(), rate, timeout_s, self._judge, backoff)
         self.ports: set[int] = set()  # the ports to which its calls have connected
         self._source = source
         self._bursts: list[Burst] = []

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import re
 import threading
 import time
 from collections.abc import Callable
@@ -10,6 +11,7 @@ from contextlib import closing
 from functools import partial
 
 from evenkeel.base.confidentiality import free_text
+from evenkeel.chaos.clients.backoff import Backoff
 from evenkeel.chaos.clients.functions.caller import Attempt, Caller, UnusableResultError, is_unfinished
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call, CallHistory
 from evenkeel.chaos.history.poll_history import NEVER
@@ -17,6 +19,7 @@ from evenkeel.chaos.history.poll_history import NEVER
 TICK_S = 0.05
 GOOD_STATUSES = range(200, 205)
 BAD_STATUSES = range(400, 600)
+_TOO_MANY_REQUESTS = re.compile(r"\bstatus 429\b")
 
 
 class Schedule:
@@ -26,7 +29,7 @@ class Schedule:
     skipped, because catching up would cause a burst after an outage.
 
     `judge` receives each call that ended within `timeout_s`, and returns why it failed, or an empty string. The default
-    is `error_of`.
+    is `error_of`. With a `backoff`, a call that gets status 429 is no failure, and the next ones are left out.
 
     Raises:
         ValueError: `rate` or `timeout_s` is not a positive, finite number.
@@ -39,6 +42,7 @@ class Schedule:
         rate: float,
         timeout_s: float,
         judge: Callable[[Attempt], str] | None = None,
+        backoff: Backoff | None = None,
     ) -> None:
         if not (0 < rate < math.inf and 0 < timeout_s < math.inf):
             raise ValueError(f"client {name} has rate={rate} and timeout_s={timeout_s}: give finite numbers above 0")
@@ -47,6 +51,8 @@ class Schedule:
         self.timeout_s = timeout_s
         self.last_exception: BaseException | None = None
         self.messages: dict[float, str] = {}  # of exceptions, by the start of the call; free text, so never saved
+        self.throttled: list[float] = []  # when a call was refused with status 429, or left out after that
+        self._backoff = backoff
         self._function = function
         self._judge = judge or error_of
         self._caller = Caller()
@@ -108,6 +114,9 @@ class Schedule:
             if self._end < NEVER:
                 return
             start = time.monotonic()
+            if self._backoff is not None and self._backoff.is_paused(start):
+                self.throttled.append(start)
+                return
             if self._caller.is_exhausted:
                 self._calls.append(Call(self.name, start, 0.0, "not made: too many earlier calls have never returned"))
                 return
@@ -119,9 +128,15 @@ class Schedule:
                 return
         if attempt.ends_by(deadline):
             self.last_exception = attempt.error
-            error = self._judge(attempt) or self._bad_status(attempt.value)
+            kind = error = self._judge(attempt) or self._bad_status(attempt.value)
             if error and (exception := attempt.exception()) is not None:
                 self.messages[start] = free_text.with_message(exception)
+                kind = free_text.kind_of(exception)
+            if self._backoff is not None and _TOO_MANY_REQUESTS.search(kind):
+                self._backoff.refused(attempt.ended)
+                self.throttled.append(start)
+                self._in_flight = ()
+                return
             call = Call(self.name, start, attempt.ended - start, error)
         else:
             self._caller.close()
