@@ -83,7 +83,7 @@ version: 1
 findings:  # the audit of May
   # OPS-31
   # Bob's
-  - {expires: 2027-03-31, control: APP-22, object: api, count: 2}  # extended twice
+  - {control: APP-22, object: api, count: 2, expires: 2027-03-31}  # extended twice
 
   # OPS-32
   - {control: APP-03, object: db,   expires: 2027-03-31}
