@@ -13,7 +13,8 @@ from evenkeel.base.result import plan as results
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.result.matrix import Effect, Row, Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject
-from evenkeel.chaos.prove.durations import OVERHEAD_S, parse_duration
+from evenkeel.base.timing.durations import parse_duration
+from evenkeel.chaos.prove.durations import OVERHEAD_S
 from evenkeel.chaos.prove.model import Aim
 from evenkeel.chaos.prove.urgency import current_results
 from tests.chaos.prove.applications import FAULTS, application, cell, outage, plan, service, targets, worker
