@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from evenkeel.base.profile import Profile
+from evenkeel.base.timing.durations import duration_s
 from evenkeel.kube.objects.cluster import Lease
 from evenkeel.kube.snapshot.snapshot import NotApplicable, Snapshot, Unreadable
 from evenkeel.kube.snapshot.views.control_plane import (
@@ -15,7 +16,6 @@ from evenkeel.kube.snapshot.views.control_plane import (
     NAMESPACE,
     ControlPlane,
     default_node_monitor_grace_s,
-    duration_s,
     flags,
 )
 from evenkeel.kube.snapshot.views.eviction import DEFAULT_TOLERATION_S
