@@ -28,7 +28,7 @@ from evenkeel.chaos.load.scaling_objectives import ScalingRules, ScalingSettings
 from evenkeel.chaos.load.scenarios.autoscaling import ONLY_DEPLOYMENTS
 from evenkeel.chaos.prove import estimation, experiments
 from evenkeel.chaos.prove.model import Application, Plan, Service, hits_nodes
-from evenkeel.chaos.prove.planner import Constraints, make_plan
+from evenkeel.chaos.prove.planner import NO_DEFAULT_TIME_REASON, Constraints, make_plan
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.cli import custom_suites, external_calls, prove_text
 from evenkeel.cli.output import wrap_to_terminal
@@ -100,31 +100,39 @@ class Preview:
             lines.append(f"These scenarios will be `unknown`, because the cluster is too small: {untestable}.")
         return lines
 
-    def show(self, scope: Scope, seconds: float) -> int:
+    def show(self, scope: Scope, seconds: float, *, is_default_time: bool = False) -> int:
         """Print what a run with `seconds` for its faults would test, and return the exit code."""
         typer.echo(wrap_to_terminal(f"A run creates a kind cluster of {self.size}."))
         if self.only_suites:
             typer.echo("It runs only your tests.")
             return 0
-        plan = self.plan(scope, seconds)
+        plan = self.plan(scope, seconds, is_default_time=is_default_time)
         lines = prove_text.fault_lines(plan, scope.name, "")
         lines += [FROM_MANIFESTS, *self._further_tests()]
         omissions = [*untested_lines(plan.untested), *self._omissions()]
         lines += ["", "Not tested:", *(f"  {line}" for line in omissions)] if omissions else []
-        if not plan.faults:
+        reason = ""
+        if any(untested.reason == NO_DEFAULT_TIME_REASON for untested in plan.untested):
+            reason = "some tests don't fit into the default time; set --time"
+        elif not plan.faults:
             lacks_time = any(untested.omission is Omission.NO_TIME for untested in plan.untested)
             reason = "no fault fits into --time" if lacks_time else "the manifests show nothing that a fault could test"
-            lines.append(f"Exit code {EXIT_NOTHING_EVALUATED}: {reason}.")
+        lines += [f"Exit code {EXIT_NOTHING_EVALUATED}: {reason}."] if reason else []
         typer.echo(wrap_to_terminal("\n".join(lines), hanging=3))
-        return 0 if plan.faults else EXIT_NOTHING_EVALUATED
+        return EXIT_NOTHING_EVALUATED if reason else 0
 
-    def plan(self, scope: Scope, seconds: float) -> Plan:
+    def plan(self, scope: Scope, seconds: float, *, is_default_time: bool = False) -> Plan:
         """Return the plan of `prove` for the manifests. It names no nodes, because there are none yet."""
         try:
             application = self._application(scope)
         except runner.UsageError:  # there is no service
             return Plan([], [])
-        constraints = Constraints(seconds=seconds, unavailable=dict(scope.untestable.items()), due=scope.required)
+        constraints = Constraints(
+            seconds=seconds,
+            is_default_time=is_default_time,
+            unavailable=dict(scope.untestable.items()),
+            due=scope.required,
+        )
         return make_plan(application, scope.subjects(application), constraints)
 
     def _application(self, scope: Scope) -> Application:

@@ -76,6 +76,7 @@ class Request:
     reader: EnvironmentReader
     values: Mapping[str, Any]
     seconds: float
+    is_default_time: bool = False
     custom_suites: Sequence[Path]
     size: Size
     dry_run: bool
@@ -109,7 +110,7 @@ def execute(request: Request) -> int:
     if request.dry_run:
         if audit.summary.exit_code:
             _say(f"With this audit, a real run would not pass; see `evenkeel audit . --environment {name}`.")
-        return preview.show(_scope(planned, size), request.seconds)
+        return preview.show(_scope(planned, size), request.seconds, is_default_time=request.is_default_time)
     since = Path(request.values["since"]) if request.values["since"] else None
     with exit_on_error(OSError, runs.NoRunError):
         provenance = origin.collect([HERE], request.values["approved_by"])
@@ -289,7 +290,8 @@ class _EnvironmentRun:
     def _prove(self, settings: Settings, scope: Scope) -> None:
         """Run the faults of `prove`, and record their outcome. An untested required scenario prevents a pass."""
         try:
-            code, reason = prove_runner.measure(PlanRun(scope, settings, self.request.seconds), self.writer)
+            plan_run = PlanRun(scope, settings, self.request.seconds, is_default_time=self.request.is_default_time)
+            code, reason = prove_runner.measure(plan_run, self.writer)
         finally:
             runner.clean_up(settings)
         if code == EXIT_INTERRUPTED:

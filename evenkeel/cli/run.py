@@ -57,7 +57,7 @@ def run(
             "--time",
             metavar="DURATION",
             help=f"With --environment, the time for faults beyond one node and one control-plane node; "
-            f"default: {NAMESPACE_TIME}.",
+            f"default: {NAMESPACE_TIME}, and the run does not pass if that is too short.",
         ),
     ] = "",
     control_planes: Annotated[
@@ -99,6 +99,7 @@ def run(
             reader=reader,
             values=suite_values,
             seconds=to_seconds(time_limit or NAMESPACE_TIME, "--time"),
+            is_default_time=not time_limit,
             custom_suites=custom_suites or (),
             size=size,
             dry_run=dry_run,

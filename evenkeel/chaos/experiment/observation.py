@@ -6,6 +6,7 @@ import dataclasses
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass
+from functools import partial
 
 from msgspec.structs import replace
 
@@ -42,9 +43,11 @@ from evenkeel.chaos.experiment.measuring.baseline import Baseline
 from evenkeel.chaos.history.cluster_history import ClusterHistory, NodeState
 from evenkeel.chaos.history.follower import Follower, ReadGap
 from evenkeel.chaos.result import UNKNOWN, Check
+from evenkeel.chaos.safety.blast_radius import belongs_to_job
 from evenkeel.kube.clusters.cluster import Cluster
-from evenkeel.kube.objects.pod import LabelSelector
+from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.rest import Rest
+from evenkeel.kube.selectors import matches
 
 MAX_DURATION_S = 30 * 86400.0
 BASELINE_TIMEOUT_S = 15.0
@@ -78,7 +81,8 @@ class ObservingClients(BlockClients):
         super().__init__(run)
         self.plan = plan
         self.disruptions: Sequence[ObservedDisruption] = ()
-        self._follower = Follower(Rest.for_cluster(plan.cluster), ClusterHistory(plan.selectors), nodes=plan.sees_nodes)
+        members = {name: partial(_is_replica, selector) for name, selector in plan.selectors.items()}
+        self._follower = Follower(Rest.for_cluster(plan.cluster), ClusterHistory(members), nodes=plan.sees_nodes)
         self._prober: Prober | None = None
         self._pods: Supervisor | None = None
         self._clients = ExitStack()
@@ -268,3 +272,7 @@ def _read(source: Prober | Supervisor | None, series: Sequence[OutageSeries], na
             by_name[recorded.name].add(recorded)
     except (sample.SamplesError, OSError) as error:
         yield str(error)
+
+
+def _is_replica(selector: LabelSelector, pod: Pod) -> bool:
+    return matches(selector, pod.labels) and not belongs_to_job(pod)

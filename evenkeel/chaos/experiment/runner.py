@@ -59,6 +59,7 @@ class DryRun(msgspec.Struct, frozen=True, kw_only=True):
     not_applicable: str = ""  # why this cluster cannot have the fault at all
     lacks_rights: bool = False
     is_unhealthy: bool = False  # something in its blast radius is unhealthy already
+    is_irreversible: bool = False  # no consent to an outage would permit it
 
 
 def names_file(name: str) -> bool:
@@ -211,6 +212,7 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
         warning=warning,
         blast_radius=radius.describe(),
         not_applicable=experiment_run.not_applicable,
+        is_irreversible=bool(radius.irreversible),
         lacks_rights=isinstance(preflight_error, preparation.MissingRightsError),
         is_unhealthy=isinstance(preflight_error, preparation.UnhealthyError),
     )

@@ -7,14 +7,13 @@ is open until a pod becomes Ready in its place or none is needed. A time of `inf
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from math import inf
 from typing import NamedTuple
 
 from evenkeel.kube.objects.cluster import Node
-from evenkeel.kube.objects.pod import LabelSelector, Pod
-from evenkeel.kube.selectors import matches
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.model.simulation.controllers.revisions import revision_of
 
 MAX_RECORDS = 20_000  # of each kind; the oldest are forgotten
@@ -98,10 +97,10 @@ class _PodState(NamedTuple):
 class ClusterHistory:
     """The node episodes and pod losses of an observation. It is not thread-safe."""
 
-    def __init__(self, selectors: Mapping[str, LabelSelector | None]) -> None:
-        """Begin an empty history. `selectors` has the selector of each Service or workload by its NAMESPACE/NAME."""
-        self._selectors = selectors
-        self.namespaces = sorted({name.partition("/")[0] for name in selectors})
+    def __init__(self, members: Mapping[str, Callable[[Pod], bool]]) -> None:
+        """Begin an empty history. `members` tells the pods of each Service or workload, by its NAMESPACE/NAME."""
+        self._members = members
+        self.namespaces = sorted({name.partition("/")[0] for name in members})
         self.nodes: dict[str, NodeState] = {}
         self.news: deque[tuple[float, str]] = deque(maxlen=MAX_NEWS)  # changes, until somebody shows them
         self._open_episodes: dict[str, NodeEpisode] = {}
@@ -177,17 +176,15 @@ class ClusterHistory:
         self._listed.add(namespace)
 
     def services_of(self, pod: Pod) -> tuple[str, ...]:
-        """Return the names of the Services or workloads that select a pod."""
+        """Return the names of the Services or workloads to which a pod belongs."""
         return tuple(
-            name
-            for name, selector in self._selectors.items()
-            if name.startswith(f"{pod.namespace}/") and matches(selector, pod.labels)
+            name for name, is_member in self._members.items() if name.startswith(f"{pod.namespace}/") and is_member(pod)
         )
 
     def update_pod(self, pod: Pod, seen: Seen, *, initial: bool = False) -> None:
         """Record a pod's state. `initial` is for the state from before the observation.
 
-        A pod that has finished, or that no observed Service or workload selects, counts as gone. A pod that is already
+        A pod that has finished, or belongs to no observed Service or workload, counts as gone. A pod that is already
         terminating when it is first seen is ignored.
         """
         uid = pod.metadata.uid

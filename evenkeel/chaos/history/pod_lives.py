@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from math import inf
 
 from evenkeel.chaos.history.cluster_history import ClusterHistory, Seen
 from evenkeel.kube.objects.event import Event
-from evenkeel.kube.objects.pod import LabelSelector, Pod
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, resource_path
 
 
@@ -38,8 +38,8 @@ class PodLife:
 class PodLives(ClusterHistory):
     """A history that also has the life of each pod. A `Follower` keeps it up to date."""
 
-    def __init__(self, selectors: Mapping[str, LabelSelector | None]) -> None:
-        super().__init__(selectors)
+    def __init__(self, members: Mapping[str, Callable[[Pod], bool]]) -> None:
+        super().__init__(members)
         self.lives: dict[str, PodLife] = {}
         self._restarts: dict[str, int] = {}
 

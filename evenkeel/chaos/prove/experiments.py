@@ -203,6 +203,8 @@ def dry_run(application: Application, planned: PlannedFault, settings: Settings,
         )
         for experiment, block_settings, fault in prepare(application, planned, settings)
     ]
+    # Advice on how to permit one block is of no use while another can't be undone.
+    decisive = [plan for plan in plans if plan.is_irreversible] or plans
     endangered = [  # one more lost pod may cost it its quorum
         f"{name} is degraded already ({service.degraded_reason}) and would lose another pod; repair it first"
         for name, service in application.services.items()
@@ -210,7 +212,7 @@ def dry_run(application: Application, planned: PlannedFault, settings: Settings,
     ]
     return replace(
         plans[0],
-        refusals=[*(refusal for plan in plans for refusal in plan.refusals), *endangered],
+        refusals=[*(refusal for plan in decisive for refusal in plan.refusals), *endangered],
         lacks_rights=any(plan.lacks_rights for plan in plans),
         is_unhealthy=any(plan.is_unhealthy for plan in plans),
         blast_radius=list(dict.fromkeys(service for plan in plans for service in plan.blast_radius)),

@@ -140,7 +140,7 @@ def _is_in_baseline(application: Application, service: str, cell: Cell) -> bool:
 
 
 def _weakness(application: Application, service: str, evidence: str, seconds: dict[str, float | None]) -> Weakness:
-    workload = application.services[service].row.workloads[0]
+    workload = application.services[service].culprit
     return Weakness(
         WeaknessKind.LIMIT_EXCEEDED, service, "", evidence, workload, outages=seconds, invariant=Invariant.AVAILABILITY
     )

@@ -306,7 +306,8 @@ class Repairer:
         """Restart the pods of one service. Return False if that failed or the run was interrupted."""
         self.restarted.add(name)
         try:
-            health.restart(self.settings, application.services[name].app, self.was_interrupted)
+            for app in application.services[name].apps:
+                health.restart(self.settings, app, self.was_interrupted)
         except ClusterError as error:
             self.problems.append(str(error))
             return False

@@ -62,10 +62,10 @@ def file_name(application: Application, weakness: Weakness) -> str:
 
 def _name(application: Application, weakness: Weakness) -> str:
     """Return the name of the test function and its file, such as `test_web_missing_timeout_db`."""
-    names = [name for name in (weakness.service, weakness.kind, weakness.dependency) if name]
+    names = [name for name in (weakness.culprit.lower(), weakness.kind, weakness.dependency) if name]
     known = {*application.services, *(call.dependency for call in application.calls)}
     if len({name.rpartition("/")[2] for name in known}) == len(known):  # no name needs its namespace
-        names = [name.rpartition("/")[2] for name in names]
+        names = [re.sub(r"\S*/", "", name) for name in names]
     return re.sub(r"\W", "_", "_".join(["test", *names]), flags=re.ASCII)
 
 

@@ -112,10 +112,8 @@ class PlanTraffic:
             ClusterError: A request to the API failed, or no probe pod starts.
         """
         rest = self.context.rest
-        selectors = {
-            name: workloads.workload(rest, service.app).spec.selector for name, service in self._services.items()
-        }
-        self._lives = PodLives(selectors)
+        members = {name: workloads.any_owns(rest, service.apps) for name, service in self._services.items()}
+        self._lives = PodLives(members)
         self._follower = Follower(rest, self._lives, nodes=False)
         self._stack.callback(self._follower.stop)
         self._follower.start()
@@ -129,8 +127,7 @@ class PlanTraffic:
         progress.report("starting the clients")
         warm_at = time.monotonic() + WARM_UP_S
         choice = service_requests.requests_for(self.context, self._profile)
-        # A probe of an additional port (`further_port`) may go to a Service that also selects other workloads. Such a
-        # Service is not under test, so the probe is dropped.
+        # A probe of an additional port (`further_port`) may go to a Service that is not under test, and is dropped.
         own = [target for target in choice.targets if not target.further_port or target.service in self._rows]
         self.targets = service_requests.as_real_clients(own)
         self.keep_sending()

@@ -194,3 +194,12 @@ def test_a_caller_that_must_not_be_restarted_does_not_keep_the_others_from_being
     assert [subject.service for fault in plan.faults for subject in fault.subjects] == ["reference/shop"]
     [refused] = [test for test in plan.untested if test.subject.stage is Stage.AWAY_AT_START]
     assert (refused.subject.service, refused.omission) == ("reference/ledger", Omission.REFUSED)
+
+
+def test_no_advice_asks_for_an_outage_that_would_not_permit_the_fault(namespace):
+    namespace.deploy("db")
+    namespace.deploy("ledger", 1, calls="http://db")
+    untested = namespace.planned("dependency").plan.untested
+    [reason] = [test.reason for test in untested if test.subject.stage is Stage.AWAY_AT_START]
+    assert "disposable_data" in reason
+    assert "--accept-outage" not in reason

@@ -13,7 +13,7 @@ from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes.service_requests import _history
 from evenkeel.chaos.history.cluster_history import Seen
 from evenkeel.chaos.history.pod_lives import PodLives
-from evenkeel.kube.objects.pod import LabelSelector, Pod
+from evenkeel.kube.objects.pod import Pod
 
 EACH_SECOND = Target(name="web", url="http://10.0.0.1/", interval_s=1, timeout_s=2)
 
@@ -64,7 +64,7 @@ def pod(uid: str, *, ready: bool = True, deleted: bool = False, app: str = "web"
 
 def lives(first: Pod, *later: Pod) -> PodLives:
     """Return the history in which `first` was there before, and one of the others was seen each second."""
-    history = PodLives({"shop/web": LabelSelector(match_labels={"app": "web"})})
+    history = PodLives({"shop/web": lambda seen: seen.labels["app"] == "web"})
     history.update_pod(first, Seen(0, 0), initial=True)
     for at, later_pod in enumerate(later, 1):
         history.update_pod(later_pod, Seen(at, at))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.context.application import Application, api_path
+from evenkeel.chaos.context.application import Application, any_owns, api_path
 from evenkeel.chaos.context.experiment_context import ExperimentContext, is_rolling_out
 from evenkeel.chaos.faults.changes.edit import Manifest
 from evenkeel.chaos.faults.fault import BlockEnd, Evidence, Fault, Timing, UnprovenError
@@ -52,8 +52,8 @@ class ObservedChange(Fault):
         """Change nothing. Only save the workloads' manifests, and start following their pods."""
         apps = context.applications
         self._before = {app: context.rest.get(api_path(app), Manifest) for app in apps}
-        selectors = {_key(app): context.about(app).workload().spec.selector for app in apps}
-        self._follower = Follower(context.rest, ClusterHistory(selectors), nodes=not context.cluster.confined_to)
+        members = {_key(app): any_owns(context.rest, [app]) for app in apps}
+        self._follower = Follower(context.rest, ClusterHistory(members), nodes=not context.cluster.confined_to)
         self._follower.start()
         self._began = time.monotonic()
 

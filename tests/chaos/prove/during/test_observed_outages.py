@@ -25,7 +25,7 @@ from evenkeel.chaos.history.cluster_history import ClusterHistory, Seen
 from evenkeel.chaos.history.fault_times import Clock
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result
 from evenkeel.kube.objects.cluster import Node
-from evenkeel.kube.objects.pod import LabelSelector, Pod
+from evenkeel.kube.objects.pod import Pod
 from evenkeel.model.impact.columns import SCENARIOS
 from evenkeel.model.impact.outage_limit import OutageLimit
 from evenkeel.report import origin, wording
@@ -67,7 +67,7 @@ class Story:
 
     def __init__(self) -> None:
         self.history = ClusterHistory(
-            {f"shop/{name}": LabelSelector(match_labels={"app": name}) for name in ("web", "db")}
+            {f"shop/{name}": lambda seen, app=name: seen.labels["app"] == app for name in ("web", "db")}
         )
         for name in "abc":
             self.node(0, name)
