@@ -81,7 +81,9 @@ def simulate(
     nothing failed but something is unknown.
     """
     from evenkeel.audit.opening import InputError, InputOptions, open_input
+    from evenkeel.audit.selectors import require_matches
     from evenkeel.audit.violations import accept_rows
+    from evenkeel.base.profile import ProfileError
     from evenkeel.cli.environments import EnvironmentReader
     from evenkeel.kube.snapshot.snapshot import Unreadable
     from evenkeel.model.impact.prediction.predict import predict
@@ -109,6 +111,9 @@ def simulate(
         _show_progress(f"reading {source.file_names or 'the cluster'}")
         opened = open_input(source, _only_dump)
         state = opened.snapshot(evidence=False)
+        with exit_on_error(ProfileError):
+            if state.live:  # `predict` refuses manifests
+                require_matches(opened.profile, state)
         _show_progress(f"simulating on {len(state):,} objects")
         try:
             prediction = predict(

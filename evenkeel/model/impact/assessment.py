@@ -139,7 +139,7 @@ def read_timeline(timeline: Timeline, cluster: Cluster, scenario: Scenario, targ
             outage = with_lost_data(outage, backend, timeline, target)
             overall = with_lost_data(overall, backend, timeline, target)
         # The backend's `doubt` says how many pods it is known to work without.
-        if backend.doubt is not None and _exceeds(backend.doubt, backend, timeline):
+        if backend.doubt is not None and _exceeds(backend.doubt, backend, timeline, scenario):
             outage = _in_doubt(outage, backend.doubt, target)
             overall = _in_doubt(overall, backend.doubt, target)
         for owner in filter(shared_data.__contains__, owners):
@@ -178,13 +178,14 @@ def _is_dropped_by_proxy(backend: Backend, timeline: Timeline) -> bool:
     return any(change.new is Traffic.DRAINING for change in changes)
 
 
-def _exceeds(doubt: Doubt, backend: Backend, timeline: Timeline) -> bool:
+def _exceeds(doubt: Doubt, backend: Backend, timeline: Timeline, scenario: Scenario) -> bool:
     """Return whether the backend loses a pod and then lacks more pods than `doubt` says that it tolerates."""
+    tolerated = 0 if doubt.only_in_maintenance and not scenario.traits.maintenance else doubt.tolerated
     missing = len(backend.pods) - backend.serving
     for change in timeline.changes.get(backend, ()):
         lost = (change.old is Traffic.SERVING) - (change.new is Traffic.SERVING)
         missing += lost
-        if lost > 0 and (missing > doubt.tolerated or not doubt.tolerated):
+        if lost > 0 and (missing > tolerated or not tolerated):
             return True
     return False
 

@@ -137,6 +137,7 @@ class Doubt(NamedTuple):
     reason: str
     outlasts_election: bool = False  # a new leader may not end the outage
     code: ReasonCode = ReasonCode.UNKNOWN_REPLICATION
+    only_in_maintenance: bool = False  # in a failure, it is not known to work without any pod
 
 
 class ProxyReload(NamedTuple):

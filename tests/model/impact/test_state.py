@@ -11,7 +11,7 @@ from evenkeel.kube.objects.rbac import Role
 from evenkeel.model.impact import matrix
 from tests.audit.controls.arguments import evaluate_alone
 from tests.model.impact.clusters import Manifest, case, cell, container, estimate_matrix, shop_object, snapshot, web
-from tests.model.simulation.builders import app, cell_of
+from tests.model.simulation.builders import app, budget, cell_of
 
 DATA_MOUNT = {"volumeMounts": [{"name": "data", "mountPath": "/data"}]}
 
@@ -99,7 +99,10 @@ def test_a_client_of_a_data_store_may_get_a_second_pod(spec: Manifest) -> None:
 )
 def test_only_settings_that_name_peers_are_evidence_of_replication(settings: list[Manifest], effect: Effect) -> None:
     store = running(env=[*settings, *variables(DATA_DIR="/srv")])
-    assert cell(Scenario.POD, *web(3, "StatefulSet", store), live=False).effect is effect
+    objects = web(3, "StatefulSet", store)
+    rollout = cell(Scenario.ROLLOUT, *objects, budget(maxUnavailable=1), live=False)
+    assert (rollout.effect is Effect.UNKNOWN) is (effect is Effect.UNKNOWN)
+    assert cell(Scenario.POD, *objects, live=False).effect is Effect.UNKNOWN
 
 
 @pytest.mark.parametrize(("declared", "has_patch"), [("none", True), ("replicated", False)])

@@ -74,7 +74,7 @@ def test_a_ready_pod_on_a_node_that_is_down_is_no_replica(status: str, expected:
         ("elasticsearch:9", "discovery.seed_hosts=x node.roles=data", "a1 b1", "ok"),
         ("elasticsearch:9", "discovery.seed_hosts=x node.roles=data,master", "a1 b1", "out"),
         ("ledger:1", "--join web", "a1 b1", "unknown"),
-        ("ledger:1", "--join web", "a1 b1 c1", "ok"),
+        ("ledger:1", "--join web", "a1 b1 c1", "unknown"),
         ("ledger:1", "--join web --replication-factor=1", "a1 b1 c1", "unknown"),
     ],
 )
@@ -83,17 +83,18 @@ def test_the_settings_decide_whether_one_member_may_restart(image: str, settings
 
 
 @pytest.mark.parametrize("on", [3, "a1 b1 c1"], ids=["manifests", "cluster"])
-def test_volumes_without_visible_peers_are_trusted_only_with_a_disruption_budget(on: int | str) -> None:
+def test_volumes_without_visible_peers_are_trusted_only_in_maintenance_with_a_budget(on: int | str) -> None:
     live = isinstance(on, str)
     objects = [*(NODES if live else ()), *store(on)]
-    assert outcome("pod", *objects, live=live) == "unknown"
-    assert outcome("pod", *objects, BUDGET, live=live) == "ok"
+    assert outcome("rollout", *objects, live=live) == "unknown"
+    assert outcome("rollout", *objects, BUDGET, live=live) == "ok"
+    assert outcome("pod", *objects, BUDGET, live=live) == "unknown"
 
 
-@pytest.mark.parametrize(("on", "expected"), [("a1 b1 c1", "part"), ("a1 a2 b1", "unknown")])
-def test_an_unknown_store_that_loses_two_of_three_members_is_unknown_to_its_callers(on: str, expected: str) -> None:
+@pytest.mark.parametrize("on", ["a1 b1 c1", "a1 a2 b1"])
+def test_an_unknown_store_that_loses_members_is_unknown_to_its_callers(on: str) -> None:
     estimates = estimate_matrix(*NODES, *store(on), BUDGET, *app("front", "a1 b1 c1", needs="web"))
-    assert [state(cell_of(estimates, "zone", name)) for name in ("web", "front")] == [expected] * 2
+    assert [state(cell_of(estimates, "zone", name)) for name in ("web", "front")] == ["unknown"] * 2
 
 
 def test_a_majority_of_a_sharded_store_may_lack_some_data() -> None:

@@ -6,12 +6,17 @@ loss of `tolerated` pods, and why more is not known. With `outlasts_election`, a
 
 from __future__ import annotations
 
+from contextlib import suppress
+
 from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.kube.snapshot.views.software import image_name
 from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.model.simulation.builders.custom_resources import stands_for_resource
 from evenkeel.model.simulation.elections import LeaderElection
 from evenkeel.model.simulation.model import Backend, Doubt, SimulatedPod
 from evenkeel.model.software import replication
+from evenkeel.model.software.catalogue import product_of
 
 _ADVICE = f"(if it survives that, annotate it with {replication.STATE_ANNOTATION}: replicated)"
 
@@ -98,10 +103,25 @@ def _doubt_about_product(workload: Workload, election: LeaderElection, members: 
     return None
 
 
+def _has_budget(workload: Workload) -> bool:
+    with suppress(Unreadable):
+        return bool(workload.budgets)
+    return False
+
+
 def _doubt_about_peers(workload: Workload) -> Doubt | None:
-    """Return a doubt if a workload without a known election may have a primary or need a quorum, or else None."""
+    """Return a doubt if a workload without a known election may have a primary or need a quorum, or else None.
+
+    A known product survives the loss of one of three members. Of another program, only its budget says so, and only
+    for maintenance. Other StatefulSets behind the same Service may be other shards, so their replicas do not count.
+    """
     if replication.has_primary(workload):
         return Doubt(0, f"{workload.reference} may lose its primary, and no known failover is visible {_ADVICE}")
     if not replication.may_need_quorum(workload):
         return None
-    return Doubt(0, f"{workload.reference} loses a member, which it may need for a quorum or a shard {_ADVICE}")
+    is_group = workload.effective_replicas >= replication.SMALLEST_QUORUM_GROUP
+    is_known = any(product_of(image_name(container.image)) for container in workload.spec.containers or ())
+    lost = "several members" if is_group and is_known else "a member"
+    reason = f"{workload.reference} loses {lost}, which it may need for a quorum or a shard {_ADVICE}"
+    tolerated = int(is_group and (is_known or _has_budget(workload)))
+    return Doubt(tolerated, reason, only_in_maintenance=not is_known)
