@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.result.plan import Omission, Stage
+from evenkeel.chaos.prove.scope import NODES_NOT_REQUESTED
 from tests.lab import team
 from tests.lab.test_disruptor_on_the_lab import BINDING
 from tests.staging.applications import service
@@ -75,7 +76,8 @@ def test_the_role_for_one_namespace_allows_every_request_in_it(shop: Staging, re
     assert {request for request in forbidden(request_log) if f"/namespaces/{shop.name}/" in request} == set()
     assert done.code == 0, done.output
     assert len(done.plan.tested) == 5, done.output  # two kills, two rollouts, and a start without the dependency
-    assert len({left.reason for left in done.plan.untested if left.omission is Omission.NOT_APPLICABLE}) == 1
+    reasons = {left.reason for left in done.plan.untested if left.omission is Omission.NOT_APPLICABLE}
+    assert len(reasons - {NODES_NOT_REQUESTED}) == 1
 
 
 def test_the_role_that_edit_is_told_to_ask_for_allows_every_request(shop: Staging, request_log: Path) -> None:
