@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.matrix import Row, Strength
-from evenkeel.chaos.context.application import DAEMON_SET
+from evenkeel.chaos.context.application import DAEMON_SET, POD
 from evenkeel.chaos.context.container_starts import failure_time_s
 from evenkeel.chaos.prove.model import (
     KUBERNETES_API,
@@ -89,7 +89,7 @@ def _names(backend: Backend) -> list[str]:
 
 def _service(row: Row, backend: Backend) -> Service:
     """Return the planner's view of one service, from its row of the failure matrix and its Ready pods."""
-    ready = [pod for pod in backend.pods if pod.ready and pod.owner.kind not in BATCH_KINDS]
+    ready = [pod for pod in backend.pods if pod.ready and pod.owner.kind not in (*BATCH_KINDS, POD)]
     tolerations = [pod.info.spec.tolerations for pod in ready]
     containers = [container for pod in ready for container in pod.info.spec.containers or ()]
     probes = [

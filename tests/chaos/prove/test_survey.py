@@ -14,6 +14,7 @@ from evenkeel.chaos.prove import durations
 from evenkeel.chaos.prove.dependency_observation import unknown_calls
 from evenkeel.chaos.prove.model import Service
 from evenkeel.chaos.prove.survey import find_calls, survey
+from evenkeel.model.impact.matrix import estimate_matrix
 from tests.chaos.prove import applications
 from tests.chaos.prove.applications import application, plan, service, worker
 from tests.model.impact.clusters import node, pods, snapshot, web
@@ -71,3 +72,13 @@ def test_a_service_that_was_observed_in_vain_is_not_tested_unless_its_calls_are_
     observations = Observations([], [], unobserved=("Deployment shop/web", "Deployment shop/db"))
     [left_out] = unknown_calls(shop, observations, declared=["shop/db"])
     assert (left_out.subject.service, left_out.omission) == ("shop/web", Omission.NOT_MEASURED)
+
+
+@pytest.mark.parametrize("kind", ["Job", ""], ids=["of a Job", "without a controller"])
+def test_a_pod_that_only_has_the_labels_is_no_replica(kind: str) -> None:
+    [stranger] = pods("b", kind=kind)
+    stranger["metadata"]["name"] = "backup"
+    cluster, policy = snapshot(node("a"), node("b"), *web(1), *pods("a"), stranger), profile.load("kubeadm")
+    rows = [row for row in estimate_matrix(cluster, policy).rows if not row.shared]
+    surveyed = survey(cluster, policy, rows).services["shop/web"]
+    assert (surveyed.replicas, surveyed.nodes, surveyed.unsupported_reason) == (1, {"a"}, "")
