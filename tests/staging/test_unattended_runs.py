@@ -178,5 +178,5 @@ def test_the_workloads_of_one_service_are_tested_one_by_one(staging: Staging) ->
     staging.deploy(*stable, canary[-1])
     time.sleep(WARM_UP_S)
     done = prove(staging, "rollout")
-    blamed = [(weakness.kind, weakness.service.partition("/")[2]) for weakness in done.plan.weaknesses]
+    blamed = [(weakness.kind, weakness.workload.partition("/")[2]) for weakness in done.plan.weaknesses]
     assert (done.code, blamed) == (1, [(WeaknessKind.READY_TOO_EARLY, "web-canary")]), done.output

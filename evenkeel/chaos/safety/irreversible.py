@@ -27,9 +27,10 @@ from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
 from evenkeel.kube.objects.workload import StatefulSet, StatefulSetSpec
 from evenkeel.kube.rest import Rest, RestError, resource_path
+from evenkeel.kube.selectors import matches_map
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views.indexes import deployment_name
-from evenkeel.kube.snapshot.views.software import config_map_names
+from evenkeel.kube.snapshot.views.software import config_map_names, image_name
 from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.model.software import replication
 
@@ -79,6 +80,9 @@ class _Owner(NamedTuple):
         return f"{self.kind} {self.key}"
 
 
+_Workloads = dict[_Owner, list[Pod]]
+
+
 def refusals(
     rest: Rest,
     footprints: Sequence[Footprint],
@@ -91,7 +95,7 @@ def refusals(
     `pods` are all pods of the footprints' namespaces. `others` are the footprints of the faults that are in place.
     `disposable_data` is the policy's list of that name.
     """
-    workloads: dict[_Owner, list[Pod]] = defaultdict(list)
+    workloads: _Workloads = defaultdict(list)
     for pod in pods:
         if not (pod.finished or pod.static or pod.metadata.deletion_timestamp or _is_evenkeels(pod)):
             workloads[_Owner.of(pod)].append(pod)
@@ -110,7 +114,7 @@ def refusals(
             found += _second_writer(rest, owner, footprints, deleted, members)
         if not matches_any_glob(owner.key, disposable_data):
             loss = _loss(footprints, [other.remaining(pods) for other in others], members)
-            found += _erased(rest, owner, loss, ended, deleted)
+            found += _erased(rest, owner, loss, ended, deleted, workloads)
     return found
 
 
@@ -199,7 +203,7 @@ def _loss(footprints: Sequence[Footprint], others: Sequence[Footprint], members:
 
 
 def _erased(
-    rest: Rest, owner: _Owner, loss: Loss, ended: Sequence[Pod], deleted: Sequence[Pod]
+    rest: Rest, owner: _Owner, loss: Loss, ended: Sequence[Pod], deleted: Sequence[Pod], workloads: _Workloads
 ) -> Iterator[Irreversible]:
     """Refuse a `loss` that may erase the only copy of the data of the `ended` pods, of which some are `deleted`."""
     started = [pod for pod in deleted or ended if pod.status.phase != "Pending"]
@@ -212,7 +216,7 @@ def _erased(
     workload = _with_declarations(rest, owner, workload, started[0])
     if workload.annotations.get(replication.STATE_ANNOTATION) == "none":
         return
-    if data.erased_by is Loss.ONLY_POD and _is_autoscaled(rest, owner):
+    if data.erased_by is Loss.ONLY_POD and (_is_autoscaled(rest, owner) or _is_canary(rest, started[0], workloads)):
         return
     if loss is Loss.SOME_PODS and _has_other_copies(workload, ended):
         return
@@ -227,6 +231,31 @@ def _is_autoscaled(rest: Rest, owner: _Owner) -> bool:
         (scaler.target.kind, scaler.target.name) == (owner.kind, owner.name) and scaler.max_replicas > 1
         for scaler in rest.readable_items(path, HorizontalPodAutoscaler)
     )
+
+
+def _is_canary(rest: Rest, pod: Pod, workloads: _Workloads) -> bool:
+    """Return whether each Service of `pod` also leads to the replicas of another Deployment of the same program.
+
+    Any of these pods may then get any request, so `pod` is as replaceable as the replicas are.
+    """
+    replicas = [
+        other
+        for owner, members in workloads.items()
+        if (owner.kind, owner.namespace) == ("Deployment", pod.namespace) and owner != _Owner.of(pod)
+        if sum(member.ready for member in members) > 1
+        for other in members
+        if _programs(other) == _programs(pod)
+    ]
+    services = rest.readable_items(resource_path("services", pod.namespace), Service) if replicas else ()
+    own = [service for service in services if matches_map(service.spec.selector, pod.labels)]
+    return any(not service.headless for service in own) and any(
+        all(matches_map(service.spec.selector, replica.labels) for service in own) for replica in replicas
+    )
+
+
+def _programs(pod: Pod) -> list[object]:
+    """Return what the pod's containers run, in whatever version."""
+    return [(image_name(container.image), container.command, container.args) for container in pod.spec.containers or ()]
 
 
 def _has_other_copies(workload: Workload, ended: Sequence[Pod]) -> bool:

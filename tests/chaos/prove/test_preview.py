@@ -96,7 +96,7 @@ def test_each_workload_of_a_service_gets_its_own_fault(namespace):
     namespace.expose("shop")
     for name, replicas in (("canary", 1), ("stable", 2), ("former", 0)):
         namespace.deploy(name, replicas, service="shop")
-    run = namespace.planned("rollout", policy="disruption: {disposable_data: [reference/canary]}")
+    run = namespace.planned("rollout")
     assert hits(run) == [(Scenario.ROLLOUT, f"Deployment reference/{name}") for name in ("canary", "stable")]
     for fault, dry_run in zip(run.plan.faults, run.dry_runs(), strict=True):
         assert fault.workload in dry_run.planned_action

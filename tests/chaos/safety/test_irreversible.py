@@ -198,6 +198,28 @@ def test_an_autoscaler_removes_only_the_doubt_about_an_only_pod(api, harms, spec
 
 
 @pytest.mark.parametrize(
+    ("canary", "stable", "replicas", "service", "expected"),
+    [
+        (program("shop:2"), program("shop:1"), 2, {}, []),
+        (program("shop:2"), program("shop:1"), 1, {}, ERASES),
+        (program("shop:2"), program("shop:1"), 2, {"clusterIP": "None"}, ERASES),
+        (program("shop:2"), program("shop:1"), 2, {"selector": {"app": "other"}}, ERASES),
+        (program("shop", args=["ledger"]), program("shop", args=["web"]), 2, {}, ERASES),
+        (REDIS, REDIS, 2, {}, ERASES),
+    ],
+)
+def test_a_canary_is_as_replaceable_as_the_replicas_beside_it(api, harms, canary, stable, replicas, service, expected):
+    labels = {"app": "shop", "pod-template-hash": "1"}
+    uids = deploy(api, canary, name="canary-1", labels=labels)
+    deploy(api, stable, replicas, name="stable-1", labels=labels)
+    api.objects[f"{NAMESPACE}/services/shop"] = {"spec": {"selector": {"app": "shop"}} | service}
+    assert harms(kill(uids)) == expected
+    api.objects[f"{PODS}/{uids[0]}"]["metadata"]["labels"] = labels | {"role": "own"}
+    api.objects[f"{NAMESPACE}/services/own"] = {"spec": {"selector": {"role": "own"}}}
+    assert harms(kill(uids)) == ERASES
+
+
+@pytest.mark.parametrize(
     ("kind", "restart_policy", "fault", "expected"),
     [
         ("Job", "Never", kill, [Harm.ENDS_JOB]),
