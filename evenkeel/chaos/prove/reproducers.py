@@ -145,7 +145,7 @@ def _indented(lines: list[str]) -> list[str]:
 def _app(service: Service) -> str:
     """Return the text by which a test names the service in an `app` argument."""
     app = service.app
-    return f"service/{service.row.name}" if app.is_custom and app.service else app.argument
+    return f"service/{service.row.name}" if app.is_custom and app.service and not service.members else app.argument
 
 
 def _body(application: Application, sighting: Sighting, settings: Settings) -> list[str]:
