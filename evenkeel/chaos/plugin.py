@@ -6,6 +6,7 @@ Every result is attached to its test as `("evenkeel.experiment", {...})`, an ent
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 from typing import TYPE_CHECKING
 
 import pytest
@@ -14,7 +15,7 @@ from evenkeel.audit.fixture_names import control_fixture, full_name
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.plugin import get_session
 from evenkeel.base.wording import one_line
-from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 
 if TYPE_CHECKING:
     from evenkeel.chaos.checks.audits import Audits
@@ -74,22 +75,25 @@ def pytest_sessionstart(session: pytest.Session) -> None:
 
 
 def _check_start(config: pytest.Config) -> None:
-    """Raise `pytest.UsageError` if another run is disrupting the cluster, or if `--data` is invalid."""
+    """Raise `pytest.UsageError` if the cluster is stopped or in use by another run, or if `--data` is invalid."""
     if config.getoption("evenkeel_allow_disruption", default=False):
         cluster = get_session(config).input.cluster
         if cluster is not None:  # None after an interrupt while connecting
-            _refuse_if_busy(cluster)
+            _prepare_start(cluster, config)
     if url := config.getoption("evenkeel_data", default=""):
         _check_data_url(url)
 
 
-def _refuse_if_busy(cluster: Cluster) -> None:
+def _prepare_start(cluster: Cluster, config: pytest.Config) -> None:
     from evenkeel.chaos.experiment import runner
+    from evenkeel.chaos.experiment.steps import preparation
     from evenkeel.chaos.safety.lease import LeaseBusyError
 
     try:
+        with suppress(ValueError):  # an invalid option is reported once the tests are collected
+            preparation.prepare_start(settings_from_options(cluster, config))
         runner.refuse_if_busy(cluster)
-    except LeaseBusyError as error:
+    except (LeaseBusyError, ClusterError) as error:
         raise pytest.UsageError(
             f"{error}. A read-only run, without --allow-disruption, is possible at any time"
         ) from error
@@ -103,6 +107,15 @@ def _check_data_url(url: str) -> None:
         find(url)
     except DataError as error:
         raise pytest.UsageError(one_line(str(error))) from error
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
+    """Say who has stopped the run with the safety lever, because pytest shows no log of an interrupted test."""
+    if config.getoption("evenkeel_allow_disruption", default=False):
+        from evenkeel.chaos.safety import safety_session
+
+        for stop in safety_session.stops_seen:
+            terminalreporter.write_line(str(stop), red=True)
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:

@@ -1,8 +1,7 @@
-"""`evenkeel cluster`: what a cluster supports, its snapshot, the roles that Evenkeel needs, and rollbacks."""
+"""`evenkeel cluster`: what a cluster supports, its snapshot, the roles that Evenkeel needs, stops and rollbacks."""
 
 from __future__ import annotations
 
-import time
 from pathlib import Path
 from typing import Annotated
 
@@ -15,7 +14,7 @@ from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, prin
 app = typer.Typer(
     name="cluster",
     no_args_is_help=True,
-    help="Check a cluster, save a snapshot, print RBAC roles, or roll back a killed run.",
+    help="Check a cluster, save a snapshot, print RBAC roles, stop all runs, or roll back a killed one.",
 )
 
 
@@ -153,7 +152,7 @@ def heal(
     context: Annotated[str, typer.Option(metavar="NAME", help="Roll back only in this context's cluster.")] = "",
     namespace: Annotated[
         str,
-        typer.Option("--namespace", "-n", metavar="NAME", help="Roll back only runs confined to this namespace."),
+        typer.Option("--namespace", "-n", metavar="NAME", help="Roll back only in this namespace."),
     ] = "",
     timeout_s: Annotated[
         float, typer.Option("--timeout", metavar="SECONDS", help="Timeout for the rollbacks, in seconds.")
@@ -172,47 +171,16 @@ def heal(
     reason: Annotated[str, typer.Option(metavar="TEXT", help="Reason for --dismiss; recorded in the journal.")] = "",
     output: options.Output = "text",
 ) -> None:
-    """Roll back the changes of runs that were killed.
+    """Roll back the changes of runs that were killed, on this or another machine.
 
     Active runs are not affected. If several clusters have changes, name one.
 
     Exit code 1: a change could not be rolled back.
     """
-    from evenkeel.chaos.safety import leftovers
-    from evenkeel.chaos.safety.journal import JournalError
-    from evenkeel.chaos.safety.state import StateError, journal_paths
-    from evenkeel.kube.clusters import open_cluster, select
-    from evenkeel.kube.clusters.cluster import ClusterError
+    from evenkeel.cli import healing
 
-    cluster_named = bool(cluster or kubeconfig or context)
-    with exit_on_error(StateError, JournalError, ClusterError, ValueError):
-        outcomes = leftovers.dismiss(journal_paths(), dismiss or (), reason)
-        for change in (change for outcome in outcomes for change in outcome.dismissed):
-            print_stderr(f"dismissed, NOT undone: {change}")
-        pending = leftovers.find(journal_paths())
-        if cluster_named:
-            pending = leftovers.for_cluster(
-                pending, open_cluster(select(cluster, kubeconfig, context), kubeconfig, context)
-            )
-    if namespace:
-        others = [leftover for leftover in pending if leftover.cluster.get("namespace") != namespace]
-        if others:
-            print_stderr(
-                f"skipped {len(others)} run(s) not confined to namespace {namespace}: heal them without --namespace"
-            )
-        pending = [leftover for leftover in pending if leftover not in others]
-    killed = [leftover for leftover in pending if leftover.state != leftovers.State.RUNNING]
-    clusters = sorted({leftover.cluster_name for leftover in killed})
-    if len(clusters) > 1 and not cluster_named:
-        exit_with_error(
-            f"changes remain to be rolled back in several clusters ({', '.join(clusters)}): "
-            "name one with --context or --cluster=lab"
-        )
-    deadline = time.monotonic() + timeout_s
-    for leftover in pending:
-        if leftover in killed:
-            print_stderr(f"{leftover.run} in {leftover.cluster_name}: undoing {len(leftover.changes)} change(s)")
-        outcomes.append(leftovers.roll_back(leftover, max(0.0, deadline - time.monotonic()), take_over=take_over))
+    selection = healing.Selection(cluster, kubeconfig, context, namespace)
+    outcomes, pending = healing.heal(selection, timeout_s, take_over=take_over, dismiss=dismiss or [], reason=reason)
     if output == "json":
         print_json(outcomes)
     else:
@@ -222,12 +190,11 @@ def heal(
             for problem in [*(f"NOT undone: {change}" for change in outcome.failed), outcome.advice]:
                 if problem:
                     print_stderr(problem)
-        if not outcomes:
+        if not any(outcome.undone or outcome.failed or outcome.dismissed or outcome.advice for outcome in outcomes):
             typer.echo("nothing to roll back")
     if any(outcome.failed for outcome in outcomes):
-        _explain_dismissal(
-            {id_: description for leftover in killed for id_, description in leftovers.entry_ids(leftover).items()}
-        )
+        if pending:
+            _explain_dismissal(pending)
         raise typer.Exit(EXIT_FAILED)
 
 
@@ -237,3 +204,61 @@ def _explain_dismissal(rollbacks: dict[str, str]) -> None:
     for id_, description in rollbacks.items():
         print_stderr(f"  {description}:")
         print_stderr(f"    evenkeel cluster heal --dismiss {id_}")
+
+
+LeverNamespace = Annotated[
+    str, typer.Option("--namespace", "-n", metavar="NAME", help="Use the lever of this namespace, not the cluster's.")
+]
+
+
+@app.command()
+def stop(
+    cluster: options.Cluster = "",
+    kubeconfig: options.Kubeconfig = None,
+    context: options.Context = "",
+    namespace: LeverNamespace = "",
+    reason: Annotated[str, typer.Option(metavar="TEXT", help="The reason, which every stopped run shows.")] = "",
+) -> None:
+    """Stop every run on a cluster, and refuse new ones until `resume`.
+
+    Running faults are rolled back. With rights in only one namespace, this covers that namespace.
+    """
+    from evenkeel.chaos.safety import lever
+    from evenkeel.cli.healing import Selection
+    from evenkeel.kube.clusters.cluster import ClusterError
+    from evenkeel.kube.rest import Rest
+
+    with exit_on_error(ClusterError, ValueError):
+        opened = Selection(cluster, kubeconfig, context, namespace).connect()
+        rest = Rest.for_cluster(opened)
+        lever.pull(rest, opened.confined_to, reason)
+        for pulled in lever.stops(rest, opened.confined_to):
+            typer.echo(f"{opened.name}: {pulled}")
+
+
+@app.command()
+def resume(
+    cluster: options.Cluster = "",
+    kubeconfig: options.Kubeconfig = None,
+    context: options.Context = "",
+    namespace: LeverNamespace = "",
+) -> None:
+    """Allow new runs again after `stop`.
+
+    Exit code 1: another stop still applies.
+    """
+    from evenkeel.chaos.safety import lever
+    from evenkeel.cli.healing import Selection
+    from evenkeel.kube.clusters.cluster import ClusterError
+    from evenkeel.kube.rest import Rest
+
+    with exit_on_error(ClusterError, ValueError):
+        opened = Selection(cluster, kubeconfig, context, namespace).connect()
+        rest = Rest.for_cluster(opened)
+        lever.lift(rest, opened.confined_to)
+        remaining = lever.stops(rest, opened.confined_to)
+    for pulled in remaining:
+        print_stderr(f"still stopped: {pulled}")
+    if remaining:
+        raise typer.Exit(EXIT_FAILED)
+    typer.echo(f"{opened.name}: runs may start" + (f" in namespace {opened.confined_to}" if opened.confined_to else ""))

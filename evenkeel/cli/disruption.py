@@ -80,8 +80,9 @@ def build_settings(**values: Any) -> Settings:
 def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed: bool) -> Iterator[None]:
     """Prepare the cluster for the experiments `ids`, and clean up after the last one.
 
-    `allowed` says that the cluster may be changed. Only then does this refuse a cluster that another run is using, and
-    clean up. Invalid input and cluster errors end the command with a one-line message and exit code 4.
+    `allowed` says that the cluster may be changed. Only then does this refuse a cluster that is stopped or that another
+    run is using, heal dead runs, and clean up. Invalid input and cluster errors end the command with a one-line message
+    and exit code 4.
     """
     from evenkeel.base import progress
     from evenkeel.chaos.clients.data.catalogue import find
@@ -89,6 +90,7 @@ def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed
     from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
     from evenkeel.chaos.context import monitoring
     from evenkeel.chaos.experiment import runner
+    from evenkeel.chaos.experiment.steps import preparation
     from evenkeel.chaos.faults.files.custom import Custom
     from evenkeel.chaos.safety.lease import LeaseBusyError
     from evenkeel.kube.clusters.cluster import ClusterError
@@ -113,6 +115,7 @@ def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed
             cluster = settings.open_cluster()
             runner.check_reachable(cluster)
             if allowed:
+                preparation.prepare_start(settings)
                 runner.refuse_if_busy(cluster)
             connected = True
             if traffic := traffic_preflight.check(settings):

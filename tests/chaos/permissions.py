@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.chaos.safety import lever, records
 from evenkeel.chaos.safety.preflight import Permission
 
 VERBS = {"POST": "create", "PUT": "update", "PATCH": "patch"}
@@ -20,7 +21,10 @@ def required_permission(method: str, path: str) -> Permission | None:
     resource = "/".join([rest[0], *rest[2:3]])
     has_name = len(rest) > 1
     verb = VERBS.get(method) or {"GET": ("list", "get"), "DELETE": ("deletecollection", "delete")}[method][has_name]
-    return Permission(verb, resource, group, namespace, rest[1] if has_name and rest[0] == "namespaces" else "")
+    if path == "/api/v1/configmaps":  # only the safety lever is listed across namespaces, with a field selector
+        return lever.PERMISSION
+    is_named = has_name and (rest[0] == "namespaces" or rest[1] == records.SECRET_NAME)
+    return Permission(verb, resource, group, namespace, rest[1] if is_named else "")
 
 
 def covers(granted: Permission, needed: Permission) -> bool:

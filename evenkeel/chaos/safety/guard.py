@@ -7,6 +7,7 @@ import os
 import subprocess
 import sys
 import threading
+from collections.abc import Callable
 from pathlib import Path
 from queue import Empty, SimpleQueue
 from types import TracebackType
@@ -31,7 +32,7 @@ MAX_RESPONSE_AGE_S = 1.0  # after a slower response the request is repeated, as 
 
 
 class GuardError(Exception):
-    """The watchdog is not running, or has rolled back this process's changes. Nothing more may be changed."""
+    """Nothing more may be changed: a rollback is not assured, the watchdog has intervened, or the run was stopped."""
 
 
 class Guard:
@@ -43,7 +44,8 @@ class Guard:
         ...  # make the change
     """
 
-    def __init__(self, journal: Journal) -> None:
+    def __init__(self, journal: Journal, before_change: Callable[[], None] = lambda: None) -> None:
+        self._before_change = before_change  # the first part of `check`
         self._journal = journal.path
         self.log = journal.path.with_suffix(".watchdog.log")  # the watchdog's log file
         self._timeout_s = os.environ.get(TIMEOUT_VARIABLE) or DEFAULT_TIMEOUT_S
@@ -102,8 +104,10 @@ class Guard:
         """Confirm that the watchdog can roll back the journal's entries. Call this immediately before every change.
 
         Raises:
-            GuardError: The watchdog is gone, does not respond, or has intervened since `begin`.
+            GuardError: The watchdog is gone, does not respond, or has intervened since `begin`. `before_change` may
+                raise it too.
         """
+        self._before_change()
         deadline = since_boot_s() + RESPONSE_TIMEOUT_S
         with self._request_lock:
             while True:

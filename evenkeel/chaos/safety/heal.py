@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 
 import msgspec
 from filelock import FileLock, Timeout
@@ -18,6 +18,7 @@ from evenkeel.kube.clusters.cluster import Cluster, ClusterGoneError
 logger = logging.getLogger("evenkeel.heal")
 
 RETRY_INTERVAL_S = 1.0
+_KEPT_FOR_OTHERS = frozenset({"delete-rollback-record", "delete-run-namespace"})
 
 ClusterOpener = Callable[[Mapping[str, str]], Cluster]
 
@@ -47,6 +48,14 @@ def preload(entries: Iterable[Entry], open_cluster: ClusterOpener = reopen) -> N
             logger.debug("not prepared: %s: %s", entry.rollback.text, error)  # reported by the rollback
 
 
+def due(pending: Sequence[Entry]) -> list[Entry]:
+    """Return the pending entries that may be rolled back now.
+
+    The run's record, and the namespace that holds it, stay as long as another change does.
+    """
+    return [entry for entry in pending if entry.rollback.action not in _KEPT_FOR_OTHERS] or list(pending)
+
+
 def heal(
     journal: Journal,
     by: str,
@@ -70,13 +79,19 @@ def heal(
     incomplete: list[str] = []
 
     def remaining() -> list[Entry]:
-        return [entry for entry in journal.pending() if entry.id not in keep and entry.id not in undone]
+        return due([entry for entry in journal.pending() if entry.id not in keep and entry.id not in undone])
+
+    def each_once() -> Iterator[Entry]:
+        tried: set[int] = set()
+        while entry := next((entry for entry in remaining() if entry.id not in tried), None):
+            tried.add(entry.id)
+            yield entry
 
     for _ in attempts(timeout_s, RETRY_INTERVAL_S):
         try:
             with FileLock(f"{journal.path}.lock", timeout=RETRY_INTERVAL_S, mode=0o600):
                 has_removal_failed = False
-                for entry in remaining():
+                for entry in each_once():
                     is_own_object = not entry.fault
                     if is_own_object and has_removal_failed:
                         continue

@@ -1,8 +1,8 @@
 """The rollback journal: each change's rollback is written to disk before the change is made.
 
-The file consists of JSON lines, which are appended and fsynced. There is a line for each process that uses the journal,
-a line before each change, and a line after each rollback. A line that a crash has truncated is ignored. That is safe,
-because `record` had not returned, so the change had not begun.
+The file consists of JSON lines, which are appended and fsynced. The first has the format's version. Then there is a
+line for each process that uses the journal, a line before each change, and a line after each rollback. A line that a
+crash has truncated is ignored. That is safe, because `record` had not returned, so the change had not begun.
 
 If the journal is deleted while a process that has read it still runs, that process rewrites it from memory.
 
@@ -22,7 +22,9 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 import msgspec
+from msgspec.structs import replace
 
+from evenkeel.chaos.safety.journal_versions import VERSION, migrated
 from evenkeel.chaos.safety.process import Process
 from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.chaos.safety.state import refuse_foreign
@@ -33,12 +35,19 @@ RUNNER_ROLE = "runner"
 WATCHDOG_ROLE = "watchdog"
 HEAL_ROLE = "heal"
 WATCHDOG_ROLLBACK_ROLE = "undoing"  # the watchdog, once the runner is gone
+ENDING_ROLE = "ending"  # the runner, once it has been asked to end
+
+
+class Version(msgspec.Struct, frozen=True, tag="version"):
+    """The version of the journal's entries (`journal_versions.py`)."""
+
+    version: int
 
 
 class Opened(msgspec.Struct, frozen=True, kw_only=True, tag="opened"):
     """A record of a process that may roll back this journal's entries. The runner's record also names the cluster."""
 
-    role: str  # RUNNER_ROLE, WATCHDOG_ROLE, WATCHDOG_ROLLBACK_ROLE or HEAL_ROLE
+    role: str  # one of the roles above
     process: Process
     at: str
     cluster: dict[str, str] = {}  # `Cluster.reference()`
@@ -72,7 +81,7 @@ class Dismissed(msgspec.Struct, frozen=True, kw_only=True, tag="dismissed"):
     reason: str = ""
 
 
-Line = Opened | Entry | Undone | Dismissed
+Line = Version | Opened | Entry | Undone | Dismissed
 
 
 class JournalError(Exception):
@@ -136,7 +145,11 @@ class Journal:
         for text in self._read().splitlines():
             with contextlib.suppress(msgspec.MsgspecError):  # empty, or cut off by a crash
                 lines.append(_decoder.decode(text))
-        return lines
+        version = next((line.version for line in lines if isinstance(line, Version)), 0)
+        return [
+            replace(line, rollback=migrated(line.rollback, version)) if isinstance(line, Entry) else line
+            for line in lines
+        ]
 
     def _read(self) -> bytes:
         try:
@@ -155,8 +168,10 @@ class Journal:
         return self._cached
 
     def _append(self, line: Line) -> None:
-        self._read()  # restores a deleted journal
+        is_new = not self._read()  # which restores a deleted journal
         data = b"\n" + msgspec.json.encode(line) + b"\n"  # a crash may have left half a line: ours stands alone
+        if is_new:
+            data = msgspec.json.encode(Version(VERSION)) + data
         self._write(data)
         self._cached += data
 

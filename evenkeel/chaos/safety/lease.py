@@ -3,7 +3,7 @@
 A run acquires the Lease before its first change, renews it, and deletes it at the end. If the run dies, its watchdog
 deletes it. A Lease that was not renewed for its duration is free. Clocks may differ, so a Lease that looks expired, or
 renewed in the future, is first watched for longer than the renewal interval. A run that is confined to a namespace
-keeps its Lease there.
+keeps its Lease there. During a fault that may take the API away, the Lease has a longer duration.
 """
 
 from __future__ import annotations
@@ -11,10 +11,12 @@ from __future__ import annotations
 import logging
 import secrets
 import threading
+import time
 from datetime import UTC, datetime
+from typing import NamedTuple
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.safety import run_namespace
+from evenkeel.chaos.safety import lever, records, run_namespace
 from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.chaos.safety.run_namespace import NAMESPACE, created_by_a_run
 from evenkeel.kube.admission import DRY_RUN
@@ -26,6 +28,7 @@ logger = logging.getLogger("evenkeel.lease")
 
 LEASE_NAME = "evenkeel-run"
 DURATION_S = 60
+DURATION_WITHOUT_API_S = 600
 RENEW_INTERVAL_S = 10.0
 EXPIRY_CONFIRMATION_S = 1.5 * RENEW_INTERVAL_S  # how long an expired Lease is watched, since either clock may be wrong
 POLL_INTERVAL_S = 0.5
@@ -37,15 +40,23 @@ class LeaseBusyError(Exception):
     """Another run is in progress. The message names it and says when to retry."""
 
 
+class Holder(NamedTuple):
+    """The holder of a Lease that can't be taken over. It is alive, unless `expires_in_s` says how long to wait."""
+
+    identity: str
+    expires_in_s: float = 0.0
+
+
 class RunLease:
     """Holds the run's Lease from `take` until `release`, including the time between experiments."""
 
     def __init__(self, rest: Rest, holder: str, namespace: str = NAMESPACE) -> None:
         self._rest = rest
-        self._namespace = namespace
+        self.namespace = namespace
         self._path = resource_path(_LEASES, namespace, LEASE_NAME)
-        self._holder = holder
+        self.holder = holder
         self._acquire_time = _now()
+        self._duration_s = DURATION_S
         self._ended = threading.Event()
         self._renewal_thread: threading.Thread | None = None
 
@@ -62,22 +73,76 @@ class RunLease:
             RestError: An API request failed.
         """
         try:
-            self._write("POST", resource_path(_LEASES, self._namespace))
+            self._write("POST", resource_path(_LEASES, self.namespace))
         except RestError as error:
             if error.status != 409:
                 raise
             retry_on_conflict(self._take_existing)  # this run's own renewal may come between the read and the write
+        self._keep_renewing()
+
+    def take_over(self) -> Holder | None:
+        """Watch the Lease until it has expired, and acquire it. Otherwise return who holds it.
+
+        This lasts from `EXPIRY_CONFIRMATION_S`, whatever the clocks say, to `DURATION_S`. A missing Lease is watched
+        too, because a live holder would create it again. Raises `RestError`.
+        """
+        first = self._rest.find(self._path, VersionedLease)
+        started = time.monotonic()
+        while (current := self._rest.find(self._path, VersionedLease)) == first:
+            watched_s = time.monotonic() - started
+            remaining_s = _duration_s(first) - max(watched_s, abs(_age_s(first))) if first else 0.0
+            if watched_s >= EXPIRY_CONFIRMATION_S:
+                if first and remaining_s > DURATION_S:
+                    return Holder(first.spec.holder_identity or "", remaining_s)
+                if remaining_s <= 0 and self._replace(first):
+                    self._keep_renewing()
+                    return None
+            time.sleep(POLL_INTERVAL_S)
+        return Holder((current and current.spec.holder_identity) or "another process")
+
+    def _replace(self, lease: VersionedLease | None) -> bool:
+        """Acquire the Lease if it is still as in `lease`, and return whether it was."""
+        try:
+            if lease is None:
+                if self.namespace == NAMESPACE:
+                    run_namespace.create(self._rest)
+                self._write("POST", resource_path(_LEASES, self.namespace))
+            else:
+                self._write("PUT", self._path, lease.metadata.resource_version)
+        except RestError as error:
+            if error.status != 409:
+                raise
+            return False
+        return True
+
+    def set_duration(self, seconds: int) -> None:
+        """Change how long the Lease, which this run holds, lasts without a renewal. Raises `RestError`."""
+        if seconds == self._duration_s:
+            return
+        previous, self._duration_s = self._duration_s, seconds
+        try:
+            retry_on_conflict(self._renew_once)
+        except RestError:
+            self._duration_s = previous
+            raise
+
+    def release(self) -> None:
+        """Stop renewing the Lease, and delete it. Raises `RestError`."""
+        self.stop_renewing()
+        _delete_if_held(self._rest, self.namespace, self.holder)
+
+    def _keep_renewing(self) -> None:
         if self._renewal_thread is None or not self._renewal_thread.is_alive():
             self._renewal_thread = threading.Thread(target=self._renew, name="lease-renewal", daemon=True)
             self._renewal_thread.start()
 
     def dry_run(self) -> None:
         """Raise `RestError` if the Lease can't be created now."""
-        self._write("POST", resource_path(_LEASES, self._namespace), query=DRY_RUN)
+        self._write("POST", resource_path(_LEASES, self.namespace), query=DRY_RUN)
 
     def _take_existing(self) -> None:
         lease = self._rest.get(self._path, VersionedLease)
-        if lease.spec.holder_identity not in (None, "", self._holder):
+        if lease.spec.holder_identity not in (None, "", self.holder):
             refuse_if_held(self._rest, lease)
         self._write("PUT", self._path, lease.metadata.resource_version)
 
@@ -91,14 +156,23 @@ class RunLease:
         API errors are ignored, because a fault may cause them.
         """
         try:
-            lease = self._rest.get(self._path, VersionedLease, timeout_s=2.0)
-            if lease.spec.holder_identity != self._holder:
-                logger.warning("%s/%s is held by %s now", self._namespace, LEASE_NAME, lease.spec.holder_identity)
-                return False  # this process was paused for longer than its Lease lasts
-            self._write("PUT", self._path, lease.metadata.resource_version, timeout_s=2.0)
+            self._renew_once()
+        except LeaseBusyError as error:
+            logger.warning("%s", error)
+            return False  # this process was paused for longer than its Lease lasts
         except RestError as error:
             logger.debug("not renewed: %s", error)
         return True
+
+    def _renew_once(self) -> None:
+        lease = self._rest.find(self._path, VersionedLease, timeout_s=2.0)
+        if lease is None:
+            if not self._ended.is_set():  # somebody has deleted it, and the run would count as dead
+                self._write("POST", resource_path(_LEASES, self.namespace), timeout_s=2.0)
+        elif lease.spec.holder_identity == self.holder:
+            self._write("PUT", self._path, lease.metadata.resource_version, timeout_s=2.0)
+        else:
+            raise LeaseBusyError(f"{self.namespace}/{LEASE_NAME} is held by {lease.spec.holder_identity} now")
 
     def _renew(self) -> None:
         while not self._ended.wait(RENEW_INTERVAL_S) and self.renew():
@@ -115,14 +189,14 @@ class RunLease:
     ) -> None:
         """Write the Lease. `version` is the resourceVersion that was read, so only one competing run succeeds."""
         spec = {
-            "holderIdentity": self._holder,
-            "leaseDurationSeconds": DURATION_S,
+            "holderIdentity": self.holder,
+            "leaseDurationSeconds": self._duration_s,
             "acquireTime": self._acquire_time,
             "renewTime": _now(),
         }
         metadata = {
             "name": LEASE_NAME,
-            "namespace": self._namespace,
+            "namespace": self.namespace,
             **({"resourceVersion": version} if version else {}),
         }
         body = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata, "spec": spec}
@@ -138,7 +212,7 @@ def refuse_if_held(rest: Rest, lease: VersionedLease) -> None:
         LeaseBusyError: The Lease is current, or was renewed while it was watched.
         RestError: The Lease can't be read.
     """
-    duration = lease.spec.lease_duration_seconds or DURATION_S
+    duration = _duration_s(lease)
     if abs(_age_s(lease)) >= duration:
         path = resource_path(_LEASES, lease.namespace or NAMESPACE, LEASE_NAME)
         for _ in attempts(EXPIRY_CONFIRMATION_S, POLL_INTERVAL_S):
@@ -157,6 +231,13 @@ def refuse_if_busy(rest: Rest, namespace: str = NAMESPACE) -> None:
     """Raise `LeaseBusyError` if another run is in progress. This only reads, and raises `RestError` if that fails."""
     lease = _read_held(rest, namespace)
     if lease is not None and not _is_cleaning_up(lease):
+        refuse_if_held(rest, lease)
+
+
+def refuse_if_renewed(rest: Rest, namespace: str) -> None:
+    """Raise `LeaseBusyError` if the holder has not missed a renewal, without any wait. Raises `RestError`."""
+    lease = _read_held(rest, namespace)
+    if lease is not None and not _is_cleaning_up(lease) and abs(_age_s(lease)) < EXPIRY_CONFIRMATION_S:
         refuse_if_held(rest, lease)
 
 
@@ -193,8 +274,13 @@ def wait_for_cleanup(rest: Rest) -> None:
 
 def is_held_by(rest: Rest, holder: str) -> bool:
     """Return whether `holder` holds the Lease. Raises `RestError` if it can't be read."""
-    lease = _read_held(rest)
-    return lease is not None and lease.spec.holder_identity == holder
+    return current_holder(rest, NAMESPACE) == holder
+
+
+def current_holder(rest: Rest, namespace: str) -> str:
+    """Return the name in the Lease, or an empty string. Raises `RestError` if it can't be read."""
+    lease = _read_held(rest, namespace)
+    return (lease and lease.spec.holder_identity) or ""
 
 
 def _read_held(rest: Rest, namespace: str = NAMESPACE) -> VersionedLease | None:
@@ -205,6 +291,10 @@ def _read_held(rest: Rest, namespace: str = NAMESPACE) -> VersionedLease | None:
 
 def _is_cleaning_up(lease: VersionedLease) -> bool:
     return (lease.spec.holder_identity or "").startswith(CLEANUP_HOLDER_PREFIX)
+
+
+def _duration_s(lease: VersionedLease) -> int:
+    return lease.spec.lease_duration_seconds or DURATION_S
 
 
 def _age_s(lease: VersionedLease) -> float:
@@ -221,8 +311,10 @@ def _now() -> str:
 @rollback_action("release-lease")
 def release(cluster: Cluster, holder: str) -> None:
     """Delete the Lease if `holder` holds it."""
-    rest = Rest.for_cluster(cluster)
-    namespace = run_namespace.namespace(cluster)
+    _delete_if_held(Rest.for_cluster(cluster), run_namespace.namespace(cluster), holder)
+
+
+def _delete_if_held(rest: Rest, namespace: str, holder: str) -> None:
     lease = _read_held(rest, namespace)
     if lease is not None and lease.spec.holder_identity == holder:
         rest.delete_by_uid(resource_path(_LEASES, namespace, LEASE_NAME), lease.metadata.uid)
@@ -232,14 +324,15 @@ def release(cluster: Cluster, holder: str) -> None:
 def delete_run_namespace(cluster: Cluster) -> None:
     """Remove the resources for node access, and then the namespace if a run created it and no other run uses it.
 
-    The Lease is acquired first, so that no run can start in a namespace that is about to be deleted.
+    The Lease is acquired first, so that no run can start in a namespace that is about to be deleted. The
+    namespace also stays while it holds a rollback record or a pulled safety lever.
     """
     rest = Rest.for_cluster(cluster)
     lease = _read_held(rest)
     # Another run that holds the Lease may still need its access to the nodes.
-    if lease is None or _age_s(lease) >= DURATION_S:
+    if lease is None or _age_s(lease) >= _duration_s(lease):
         cluster.disconnect_nodes()
-    if not created_by_a_run(rest):
+    if not created_by_a_run(rest) or records.exist(rest, NAMESPACE) or lever.is_pulled_in(rest, NAMESPACE):
         return
     cleanup_lease = RunLease(rest, f"{CLEANUP_HOLDER_PREFIX}{secrets.token_hex(4)}")
     try:

@@ -1,19 +1,21 @@
-"""Finds and rolls back the changes that dead runs left in a cluster, for `evenkeel cluster heal`."""
+"""Finds and rolls back the changes of dead runs from their journals on this machine."""
 
 from __future__ import annotations
 
 import os
 import signal
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from enum import StrEnum
 from pathlib import Path
 
 import msgspec
+from msgspec.structs import replace
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.safety.heal import heal
+from evenkeel.chaos.safety.heal import due, heal
 from evenkeel.chaos.safety.journal import (
+    ENDING_ROLE,
     HEAL_ROLE,
     RUNNER_ROLE,
     WATCHDOG_ROLE,
@@ -23,9 +25,12 @@ from evenkeel.chaos.safety.journal import (
     Opened,
 )
 from evenkeel.chaos.safety.process import await_end
+from evenkeel.kube import kubeconfig
+from evenkeel.kube.clusters import reopen
 from evenkeel.kube.clusters.cluster import Cluster
 
 POLL_INTERVAL_S = 0.1
+CANCELLATION_DELAY_S = 1.5  # until the run of a cancelled job has noticed that
 
 
 class State(StrEnum):
@@ -42,7 +47,7 @@ class Leftover(msgspec.Struct, frozen=True, kw_only=True):
 
     journal: Path
     changes: list[str]
-    cluster: dict[str, str]  # `Cluster.reference()`; empty where the journal of an earlier version names none
+    cluster: dict[str, str]  # `Cluster.reference()`
     owner: Opened | None  # the live runner, else its live watchdog, else the last process on another host
 
     @property
@@ -102,40 +107,66 @@ def find(paths: Iterable[Path]) -> list[Leftover]:
 
 
 def for_cluster(leftovers: Iterable[Leftover], cluster: Cluster) -> list[Leftover]:
-    """Return the leftovers that belong to `cluster`.
-
-    A journal is matched by the cluster's identity. If it has none, it is matched by provider, kubeconfig and context.
-    """
-    reference = cluster.reference()
-    names = ("provider", "kubeconfig", "context")
-
-    def is_this_cluster(recorded: dict[str, str]) -> bool:
-        if (recorded.get("identity") or "?") == reference.get("identity"):  # "?" keeps two unknowns from matching
-            return True
-        return "identity" not in recorded and all(recorded.get(key) == reference.get(key) for key in names)
-
-    return [leftover for leftover in leftovers if is_this_cluster(leftover.cluster)]
+    """Return the leftovers that belong to `cluster`, by its identity."""
+    return [leftover for leftover in leftovers if _is_reference_to(cluster, leftover.cluster)]
 
 
-def roll_back(leftover: Leftover, timeout_s: float, *, take_over: bool = False) -> HealedRun:
-    """Roll back the changes of a dead run. A run that is still alive is left alone.
+def _is_reference_to(cluster: Cluster, reference: Mapping[str, str]) -> bool:
+    return bool(cluster.identity) and reference.get("identity") == cluster.identity
+
+
+def _after_cancellation(leftover: Leftover, timeout_s: float) -> tuple[Leftover, bool]:
+    """Wait for a running run that has been asked to end. Return its new state, and whether it was asked."""
+    journal = Journal(leftover.journal)
+    if leftover.owner is None or leftover.state is not State.RUNNING:
+        return leftover, False
+    runner = leftover.owner.process
+    if not any(
+        not runner.alive or any(record.role == ENDING_ROLE for record in journal.opened())
+        for _ in attempts(CANCELLATION_DELAY_S, POLL_INTERVAL_S)
+    ):
+        return leftover, False
+    for _ in attempts(timeout_s, POLL_INTERVAL_S):
+        if not runner.alive or not journal.pending():
+            break
+    return next(iter(find([journal.path])), replace(leftover, owner=None)), True
+
+
+def roll_back(
+    leftover: Leftover, timeout_s: float, *, take_over: bool = False, cluster: Cluster | None = None
+) -> HealedRun:
+    """Roll back the changes of a dead run. A run that is still alive is left alone, or awaited if it is ending.
 
     The call takes up to `timeout_s` seconds plus the duration of the last attempt. `take_over` kills a watchdog that is
-    still retrying, and rolls back in its place.
+    still retrying, and rolls back in its place. The kubeconfig of `cluster` stands in for one that no longer exists.
     """
+
+    def open_cluster(reference: Mapping[str, str]) -> Cluster:
+        recorded = Path(reference.get("kubeconfig", ""))
+        if cluster and _is_reference_to(cluster, reference) and not kubeconfig.files(recorded):
+            return reopen({**reference, "kubeconfig": str(cluster.kubeconfig), "context": cluster.context or ""})
+        return reopen(reference)
+
     deadline = time.monotonic() + timeout_s
     journal = Journal(leftover.journal)
+    changes = leftover.changes
+    leftover, is_ending = _after_cancellation(leftover, timeout_s)
+    if is_ending and not journal.pending():
+        return HealedRun(run=leftover.run, state=State.DEAD, undone=changes)
     owner = leftover.owner
     if owner is not None:
         if leftover.state is State.ELSEWHERE:
             advice = f"{leftover.run} was started on host {owner.process.host}: run `evenkeel cluster heal` there"
+            return HealedRun(run=leftover.run, state=leftover.state, failed=leftover.changes, advice=advice)
+        if leftover.state is State.RUNNING and is_ending:
+            advice = f"{leftover.run} is ending and still undoes its changes: repeat this, or raise --timeout"
             return HealedRun(run=leftover.run, state=leftover.state, failed=leftover.changes, advice=advice)
         if leftover.state is State.RUNNING:
             advice = f"{leftover.run} has been running since {owner.at} and undoes its own changes. To stop it: "
             return HealedRun(run=leftover.run, state=leftover.state, advice=f"{advice}`kill {owner.process.pid}`")
         # The runner is dead, and its watchdog is still retrying. Wait for the watchdog, or else kill it.
         if not take_over:
-            if any(not journal.pending() for _ in attempts(timeout_s, POLL_INTERVAL_S)):
+            if any(not journal.pending() for _ in attempts(max(0.0, deadline - time.monotonic()), POLL_INTERVAL_S)):
                 return HealedRun(run=leftover.run, state=leftover.state, undone=leftover.changes)
             log = leftover.journal.with_suffix(".watchdog.log")
             advice = (
@@ -148,13 +179,13 @@ def roll_back(leftover: Leftover, timeout_s: float, *, take_over: bool = False) 
             os.kill(owner.process.pid, signal.SIGKILL)  # it ignores every signal that could end it by accident
             await_end(owner.process)
     journal.open(HEAL_ROLE)
-    result = heal(journal, HEAL_ROLE, timeout_s=max(0.0, deadline - time.monotonic()))
+    result = heal(journal, HEAL_ROLE, timeout_s=max(0.0, deadline - time.monotonic()), open_cluster=open_cluster)
     return HealedRun(run=leftover.run, state=State.DEAD, undone=result.undone, failed=result.failed + result.incomplete)
 
 
 def entry_ids(leftover: Leftover) -> dict[str, str]:
     """Return the run's pending rollbacks, by the RUN:ENTRY id that `dismiss` takes."""
-    return {f"{leftover.run}:{entry.id}": entry.rollback.text for entry in Journal(leftover.journal).pending()}
+    return {f"{leftover.run}:{entry.id}": entry.rollback.text for entry in due(Journal(leftover.journal).pending())}
 
 
 def dismiss(paths: Sequence[Path], ids: Iterable[str], reason: str) -> list[HealedRun]:

@@ -51,13 +51,15 @@ class Rollback(msgspec.Struct, frozen=True, kw_only=True):
     action: str = msgspec.field(name="function")  # the name given to `rollback_action`
     args: dict[str, Any] = {}  # JSON values
     cluster: dict[str, str] = {}  # `Cluster.reference()`; empty if the action needs no cluster
+    runs_user_code: bool = False  # the action also runs the rollbacks of a user's file, which only this machine has
 
 
 def rollback_action(name: str) -> Callable[[ActionT], ActionT]:
     """Return a decorator that registers an idempotent function as the rollback action `name`.
 
     The function is called as `function(cluster, **args)`, where `cluster` is None if the journal entry names none.
-    Journals outlive upgrades, so `name` and the names of the parameters must not change.
+    Journals outlive upgrades, so a change of `name` or of the parameters needs a step in `journal_versions.py`.
+    `portable.py` decides whether another machine can run the action.
 
     Raises:
         ValueError: Another function is already registered as `name`.
@@ -76,7 +78,12 @@ def rollback_action(name: str) -> Callable[[ActionT], ActionT]:
 
 
 def rollback(
-    function: Action, text: str, cluster: Cluster | None = None, args: Mapping[str, Any] | None = None
+    function: Action,
+    text: str,
+    cluster: Cluster | None = None,
+    args: Mapping[str, Any] | None = None,
+    *,
+    runs_user_code: bool = False,
 ) -> Rollback:
     """Return the `Rollback` that calls `function` with `args`, and that users see as `text`.
 
@@ -86,7 +93,8 @@ def rollback(
     name = next((name for name, action in _actions.items() if action is function), None)
     if name is None:
         raise RollbackError(f"{_qualified_name(function)} is not registered; decorate it with @rollback_action")
-    return Rollback(text=text, action=name, args=dict(args or {}), cluster=dict(cluster.reference()) if cluster else {})
+    reference = dict(cluster.reference()) if cluster else {}
+    return Rollback(text=text, action=name, args=dict(args or {}), cluster=reference, runs_user_code=runs_user_code)
 
 
 def action_modules(package: str = "evenkeel") -> dict[str, str]:

@@ -2,6 +2,9 @@
 
 They last from the first change to the last, so that no other run can start between two experiments. The first journal
 entries remove the namespace and the Lease, even if the run dies between two experiments.
+
+While the run holds the Lease, its pending rollbacks are copied to the cluster before each change, and the safety lever
+is watched.
 """
 
 from __future__ import annotations
@@ -10,25 +13,32 @@ import atexit
 import logging
 import secrets
 import socket
+import threading
 import time
 from collections.abc import Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
-from evenkeel.chaos.safety import lease, leftovers, run_namespace
+from evenkeel.chaos.safety import earlier_runs, interrupt, lease, lever, records, run_namespace
 from evenkeel.chaos.safety.guard import Guard, GuardError
 from evenkeel.chaos.safety.heal import HealResult, heal
-from evenkeel.chaos.safety.journal import RUNNER_ROLE, Journal
+from evenkeel.chaos.safety.journal import ENDING_ROLE, RUNNER_ROLE, Journal, JournalError
 from evenkeel.chaos.safety.lease import RunLease
+from evenkeel.chaos.safety.mirror import Mirror
 from evenkeel.chaos.safety.rollback import Rollback, rollback
-from evenkeel.chaos.safety.state import StateError, journal_path, journal_paths
+from evenkeel.chaos.safety.state import journal_path
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.connection.credentials import CredentialsError
-from evenkeel.kube.rest import Rest
+from evenkeel.kube.rest import Rest, RestError
 
 logger = logging.getLogger("evenkeel.watch")
 
 ROLLBACK_TIMEOUT_S = 30.0
 WATCHDOG_STOP_TIMEOUT_S = 10.0
+LEVER_POLL_S = 2.0
+SIGNAL_POLL_S = 0.2
+
+stops_seen: list[lever.Stop] = []
+"""The safety levers that have stopped a run of this process."""
 
 
 class SafetySession:
@@ -44,7 +54,6 @@ class SafetySession:
         """
         run = f"run-{time.strftime('%Y%m%dT%H%M%S', time.gmtime())}-{secrets.token_hex(3)}"
         holder = f"{run} on {socket.gethostname()}"
-        _warn_of_leftovers(cluster)
         rest = Rest.for_cluster(cluster)
         try:
             rest.client.check_unattended()
@@ -58,10 +67,15 @@ class SafetySession:
         self._cluster = cluster
         self.journal = Journal(journal_path(run))
         self.journal.open(RUNNER_ROLE, cluster.reference())
-        self.guard = Guard(self.journal)
-        self.guard.start()
+        self._mirror = Mirror(rest, self.journal, self.lease)
+        self._stop: lever.Stop | None = None
+        self._ended = threading.Event()
+        self.start_watchdog()
         # All experiments share the Lease and the namespace, so `clean_up` skips the journal entries in `_shared`.
-        shared = [rollback(lease.release, "give the Lease back", cluster, {"holder": holder})]
+        shared = [
+            rollback(records.delete, "remove the record of the run's rollbacks", cluster, {"run": run}),
+            rollback(lease.release, "give the Lease back", cluster, {"holder": holder}),
+        ]
         if not cluster.confined_to:
             shared.insert(0, rollback(lease.delete_run_namespace, "remove the namespace of the run", cluster))
         try:
@@ -69,19 +83,56 @@ class SafetySession:
         except Exception:
             self.guard.stop(wait_s=WATCHDOG_STOP_TIMEOUT_S)
             raise
+        threading.Thread(target=self._note_ending, args=[len(interrupt.requests_to_end)], daemon=True).start()
+
+    def start_watchdog(self) -> None:
+        """Start a watchdog on the journal. Raises `GuardError`."""
+        self.guard = Guard(self.journal, self._before_change)
+        self.guard.start()
 
     def acquire_lease(self, rest: Rest) -> None:
         """Acquire or renew the run's Lease. Call this before each experiment, because a fault may have deleted it.
 
         Raises:
             LeaseBusyError: Another run is in progress.
-            RestError: An API request failed.
+            ClusterError: `prepare_start` has refused the run, or an API request failed.
+            GuardError: The run's rollbacks can't be recorded in the cluster.
         """
+        prepare_start(self._cluster)
+        is_first = not self.lease.taken
         if not self._cluster.confined_to:
             lease.wait_for_cleanup(rest)
             run_namespace.create(rest)
         self.lease.take()
+        if is_first:
+            threading.Thread(target=self._watch_lever, args=[rest], name="safety-lever", daemon=True).start()
         lease.refuse_if_overlapping(rest, run_namespace.namespace(self._cluster))
+        self._before_change(anew=True)
+
+    def _before_change(self, *, anew: bool = False) -> None:
+        if self._stop is not None:  # even if it has been lifted since
+            raise GuardError(str(self._stop))
+        self._mirror.add(anew=anew)
+
+    def _watch_lever(self, rest: Rest) -> None:
+        """Interrupt the run once the lever is pulled. API errors are ignored, because a fault may cause them."""
+        while not self._ended.wait(LEVER_POLL_S):
+            with suppress(RestError):
+                pulled = lever.stops(rest, self._cluster.confined_to, cached=True, timeout_s=LEVER_POLL_S)
+                if pulled and not self._ended.is_set():
+                    self._stop = pulled[0]
+                    stops_seen.append(self._stop)
+                    logger.warning("stopping: %s", self._stop)
+                    interrupt.request_end(f"the safety lever: {self._stop}")
+                    return
+
+    def _note_ending(self, earlier_requests: int) -> None:
+        """Note in the journal when this process is asked to end, so that `evenkeel cluster heal` waits for it."""
+        while len(interrupt.requests_to_end) == earlier_requests:
+            if self._ended.wait(SIGNAL_POLL_S) and len(interrupt.requests_to_end) == earlier_requests:
+                return
+        with suppress(JournalError):
+            self.journal.open(ENDING_ROLE)
 
     @contextmanager
     def holding(self, rollbacks: Iterable[Rollback]) -> Iterator[None]:
@@ -89,16 +140,18 @@ class SafetySession:
 
         This is for objects that outlast an experiment, such as probe pods: `clean_up` skips these rollbacks within the
         statement. A rollback that fails is left to the next clean-up. Raises `JournalError` if the journal can't be
-        written.
+        written, and `GuardError` if the record in the cluster can't.
         """
         held = frozenset(self.journal.record("", cleanup) for cleanup in rollbacks)
         self._shared |= held
         try:
+            self._before_change()
             yield
         finally:
             self._shared -= held
             others = frozenset(entry.id for entry in self.journal.entries()) - held
             heal(self.journal, RUNNER_ROLE, timeout_s=ROLLBACK_TIMEOUT_S, keep=others)
+            self._mirror.prune()
 
     def clean_up(self, timeout_s: float = ROLLBACK_TIMEOUT_S, keep: frozenset[int] = frozenset()) -> HealResult:
         """Roll back the changes of one experiment. The shared namespace and Lease stay, and the entries in `keep`."""
@@ -106,10 +159,12 @@ class SafetySession:
         if self.lease.taken:
             # The fault may have blocked renewals. Renew now, or the audits that run next would report a stale Lease.
             self.lease.renew()
+            self._mirror.prune()
         return result
 
     def end(self) -> None:
         """Roll back all changes and stop the watchdog, which first keeps retrying any rollback that failed."""
+        self._ended.set()
         self.lease.stop_renewing()
         result = heal(self.journal, RUNNER_ROLE, timeout_s=ROLLBACK_TIMEOUT_S)
         for text in result.failed:
@@ -117,21 +172,24 @@ class SafetySession:
         self.guard.stop(wait_s=WATCHDOG_STOP_TIMEOUT_S)
 
 
-def _warn_of_leftovers(cluster: Cluster) -> None:
-    """Log the pending rollbacks of earlier runs. Preflight can miss them: a stopped instance may have no Node."""
-    try:
-        runs = leftovers.for_cluster(leftovers.find(journal_paths()), cluster)
-    except (StateError, OSError) as error:
-        logger.warning("the journals of earlier runs can't be read: %s", error)
-        return
-    for leftover in runs:
-        if leftover.state is not leftovers.State.RUNNING:
-            logger.warning(
-                "not undone since %s: %s. Run `evenkeel cluster heal`", leftover.run, "; ".join(leftover.changes)
-            )
-
-
 _sessions: dict[tuple[str, ...], SafetySession] = {}
+_healed: set[tuple[str, ...]] = set()  # the clusters in which this run has dealt with earlier ones
+
+
+def prepare_start(cluster: Cluster) -> None:
+    """Check the safety lever, and once for each run, finish the rollbacks of dead runs.
+
+    This changes the cluster, so call it only with the user's permission.
+
+    Raises:
+        StoppedError: The lever is pulled.
+        LeaseBusyError: Another run is in progress.
+        ClusterError: A dead run's change could not be rolled back, or an API request failed.
+    """
+    lever.refuse_if_pulled(Rest.for_cluster(cluster), cluster.confined_to)
+    if cluster_key(cluster) not in _healed and not holds_lease(cluster):
+        earlier_runs.finish(cluster)
+        _healed.add(cluster_key(cluster))
 
 
 def holds_lease(cluster: Cluster) -> bool:
@@ -148,14 +206,14 @@ def for_cluster(cluster: Cluster) -> SafetySession:
     key = cluster_key(cluster)
     session = _sessions.get(key) or SafetySession(cluster)
     if not session.guard.alive:  # the watchdog was killed, so start another on the same journal
-        session.guard = Guard(session.journal)
-        session.guard.start()
+        session.start_watchdog()
     _sessions[key] = session
     return session
 
 
 def end(cluster: Cluster) -> None:
     """Roll back all changes and stop the watchdog, after the last experiment on a cluster."""
+    _healed.discard(cluster_key(cluster))
     session = _sessions.pop(cluster_key(cluster), None)
     if session is not None:
         session.end()
@@ -165,6 +223,7 @@ def end(cluster: Cluster) -> None:
 def _stop_watchdogs() -> None:
     """Stop the watchdogs of clusters for which `end` was not called; they undo what is left."""
     for session in _sessions.values():
+        session.lease.stop_renewing()
         session.guard.stop(wait_s=WATCHDOG_STOP_TIMEOUT_S)
     _sessions.clear()
 

@@ -41,7 +41,7 @@ def heal(tmp_path: Path) -> Heal:
         process = subprocess.run(
             [sys.executable, "-m", "evenkeel", "cluster", "heal", *options],
             cwd=ROOT,
-            env={**os.environ, "EVENKEEL_STATE": str(tmp_path / "state")},
+            env={**os.environ, "EVENKEEL_STATE": str(tmp_path / "state"), "KUBECONFIG": str(tmp_path / "none")},
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,

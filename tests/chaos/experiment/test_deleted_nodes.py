@@ -224,8 +224,6 @@ def test_the_entry_of_a_running_run_cannot_be_dismissed(journal: Journal) -> Non
     assert journal.pending()
 
 
-def test_a_later_run_warns_of_a_pending_entry(
-    cloud: FakeCloud, journal: Journal, caplog: pytest.LogCaptureFixture
-) -> None:
+def test_a_later_run_rolls_back_a_pending_entry(cloud: FakeCloud, journal: Journal) -> None:
     runner.run("pod-kill", cloud.settings)
-    assert f"not undone since run-1: switch {VICTIM} on again" in caplog.text
+    assert (journal.undone_by(1), journal.pending()) == ("heal", [])

@@ -16,7 +16,7 @@ from evenkeel.chaos.experiment import role, runner
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.safety import blast_radius, staged_updates
+from evenkeel.chaos.safety import blast_radius, portable, staged_updates
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.kube.clusters.cluster import Capability
 from tests.chaos.fake_api import FakeApi, kube_proxy
@@ -70,6 +70,7 @@ def test_a_role_for_one_fault_grants_what_it_declares_and_nothing_else(fault: Fa
     allowed = granted(documents(fault))
     declared = [*preparation.common_permissions(SHOP), *(p.within("shop") for p in fault.requirements.permissions)]
     declared += client.SECRET_PERMISSIONS
+    declared += portable.permissions(p.within("shop") for p in fault.requirements.permissions)
     if role.reaches_other_namespaces(fault):
         declared += [*blast_radius.PERMISSIONS, *staged_updates.PERMISSIONS]
     assert [p for p in declared if not any(covers(a, p) for a in allowed)] == []

@@ -17,9 +17,11 @@ from tests.chaos.safety.file_actions import remove
 ACTION_NAMES = {
     "delete-helper-pod",
     "delete-load-namespace",
+    "delete-load-service",
     "delete-probe-config-maps",
     "delete-probe-pods",
     "delete-probe-secrets",
+    "delete-rollback-record",
     "delete-run-namespace",
     "delete-stand-in-metrics-api",
     "delete-surplus-pod",
@@ -39,6 +41,7 @@ ACTION_NAMES = {
     "reset-clock",
     "restore-deployment",
     "restore-deployments",
+    "restore-deployments-v0",
     "restore-etcd",
     "restore-inodes",
     "restore-metrics-api",
@@ -56,6 +59,7 @@ ACTION_NAMES = {
     "stop-resource-hog",
     "thaw-pod",
     "uncordon-node",
+    "uncordon-node-v0",
     "undo-patch",
     "uninstall-keda",
 }

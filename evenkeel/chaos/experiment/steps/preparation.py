@@ -31,7 +31,7 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
 from evenkeel.chaos.faults.observers import pollers
 from evenkeel.chaos.history.observer import Observer
-from evenkeel.chaos.safety import preflight, run_namespace, safety_session
+from evenkeel.chaos.safety import lever, portable, preflight, records, run_namespace, safety_session
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.lease import LeaseBusyError
@@ -45,12 +45,14 @@ from evenkeel.kube.rest import Rest, RestError
 LEASES = ("leases", "coordination.k8s.io")
 BASE_PERMISSIONS = (
     *run_namespace.PERMISSIONS,
+    *records.permissions(run_namespace.NAMESPACE),
+    lever.PERMISSION,
     *allow("get", "namespaces"),
     *allow("list", "nodes"),
     *allow("list", "pods", "", "kube-system"),
     *allow("list watch", *LEASES, "kube-system"),
 )
-"""The permissions that every experiment needs for its Lease, its write probes and its observer."""
+"""The permissions that every experiment needs for its Lease, its record, the lever, its probes and its observer."""
 
 APPLICATION_PERMISSIONS = (
     *allow("list", "pods", "", APP_NAMESPACE),
@@ -200,6 +202,7 @@ def check(run: ExperimentRun) -> None:
     - A run that is confined to one namespace stays within it.
     - The cluster has the capabilities that the fault needs, such as cutting a node's power.
     - The user has permitted the disruption, the account has the API permissions, and the application exists.
+    - The safety lever is not pulled, and what dead runs have left is rolled back. A dry run only reads the lever.
     - The fault applies to this cluster. If it does not, or a capability is missing, `run.not_applicable` says why.
     - The policy's entries for the applications' namespaces match something.
     - The nodes and control-plane pods that the fault needs are healthy, or become so in time.
@@ -228,6 +231,7 @@ def check(run: ExperimentRun) -> None:
             lacks_only_rights = not refusals and all(refusal.object == preflight.ACCOUNT for refusal in missing)
             message = str(preflight.RefusedError([*refusals, *missing]))
             raise MissingRightsError(message) if lacks_only_rights else NotStartedError(message)
+        _prepare_start(context)
         if fault.requirements.why_not_applicable is not None:
             run.not_applicable = fault.requirements.why_not_applicable(context)
         policy_match.require(run.settings, run.profile, {app.namespace for app in context.applications})
@@ -245,6 +249,29 @@ def check(run: ExperimentRun) -> None:
         stop_conditions.require_clear(stop_conditions.on_prometheus(run))
     except preflight.RefusedError as error:
         raise NotStartedError(str(error)) from error
+
+
+def _prepare_start(context: ExperimentContext) -> None:
+    try:
+        if context.cluster.dry_run:
+            lever.refuse_if_pulled(context.rest, context.cluster.confined_to)
+        else:
+            safety_session.prepare_start(context.cluster)
+    except RestError:
+        raise
+    except (ClusterError, LeaseBusyError) as error:
+        raise NotStartedError(str(error)) from error
+
+
+def prepare_start(settings: Settings) -> None:
+    """Call `safety_session.prepare_start` before a run first reads the cluster, unless it lacks the user's permission.
+
+    Missing rights and failed requests are left for preflight to report.
+    """
+    cluster = settings.open_cluster()
+    with suppress(RestError):
+        if settings.allow_disruption and not not_permitted(settings, settings.load_profile(), cluster):
+            safety_session.prepare_start(cluster)
 
 
 def role_advice(context: ExperimentContext, fault: Fault) -> str:
@@ -309,14 +336,16 @@ def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
     # for that permission, because the built-in role `edit` may only read ControllerRevisions.
     if context.target in fault.targets_with_harmless_revision:
         of_fault = [right for right in of_fault if right.resource != "controllerrevisions" or right.verb == "list"]
+    # Without an application, `of_fault` still has a placeholder for its namespace, which is filled in here.
+    of_fault = [permission.within(context.cluster.confined_to) for permission in of_fault]
     return [
         *(() if context.cluster.confined_to else run_namespace.permissions(context.rest)),
         *common_permissions(
             context.applications, has_clients=bool(context.internal_routes), confined_to=context.cluster.confined_to
         ),
         *(NODE_POD_PERMISSIONS if context.cluster.uses_node_pods and fault.requirements.capabilities else ()),
-        # Without an application, `of_fault` still has a placeholder for its namespace, which is filled in here.
-        *(permission.within(context.cluster.confined_to) for permission in of_fault),
+        *of_fault,
+        *portable.permissions(of_fault),
     ]
 
 
