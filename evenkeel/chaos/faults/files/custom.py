@@ -217,9 +217,11 @@ class Custom(Fault):
         before = {"scaled": msgspec.to_builtins(scaled), "nodes": sorted(nodes)}
         restoring_steps = ["uncordon the nodes and scale the workloads back"] if scaled or nodes else []
         file_steps = [f"end the programs of {self._path.name}"]
-        file_steps += [f"run the rollbacks of {self._path.name}"] if self._document.get("rollbacks") else []
+        has_rollbacks = bool(self._document.get("rollbacks"))
+        file_steps += [f"run the rollbacks of {self._path.name}"] if has_rollbacks else []
         text = ", then ".join([*file_steps, *restoring_steps])
-        return rollback(roll_back_file, text, context.cluster, {"pending": str(self._pending_path), **before})
+        arguments = {"pending": str(self._pending_path), **before}
+        return rollback(roll_back_file, text, context.cluster, arguments, runs_user_code=has_rollbacks)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Return the state of what the method can hit. The reading before the injection is kept for later readings."""
