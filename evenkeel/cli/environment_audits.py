@@ -51,8 +51,8 @@ def audit_all(
         directories = [run_dir / runs.directory_name(environment.name) for environment in environments]
         with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
             overwriting.check(run_dir, [overwriting.RUN, overwriting.SUMMARY])
-            for directory in filter(None, directories):
-                overwriting.check(directory)
+            for subdirectory in filter(None, directories):
+                overwriting.check(subdirectory)
             replaced = overwriting.earlier_environments(run_dir)
     progress = DelayedProgress()
     results = []

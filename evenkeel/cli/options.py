@@ -11,6 +11,7 @@ from typing import Annotated, Any
 import typer
 
 from evenkeel.audit.options import LOCUST_OPTIONS, OPTIONS
+from evenkeel.base.timing.durations import parse_duration
 from evenkeel.cli.output import exit_with_error
 from evenkeel.kube import clusters
 
@@ -28,6 +29,11 @@ def one_of(*choices: str) -> Callable[[typer.CallbackParam, str], str]:
         return value
 
     return validate
+
+
+def seconds(value: str | float) -> float:
+    """Parse an option that is a duration or a number of seconds. Typer passes the default through this too."""
+    return parse_duration(value, needs_unit=False) if isinstance(value, str) else value
 
 
 def to_arguments(**options: object) -> list[str]:

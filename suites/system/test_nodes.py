@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from evenkeel.audit.fixtures import ControlPlane, Expect, Nodes, Profile, Snapshot, Workloads, control
+from evenkeel.base.timing.durations import duration_s
 from evenkeel.kube.node_matching import accepts
 from evenkeel.kube.snapshot.views.control_plane import (
     API_SERVER,
     CONTROLLER_MANAGER,
     default_node_monitor_grace_s,
-    duration_s,
     flags,
 )
 

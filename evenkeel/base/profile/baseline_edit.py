@@ -73,5 +73,5 @@ def _identity(entry: Entry) -> dict[str, Any]:
 def _last_line(node: Any) -> int:
     """Return the last line with content. The end of a block lies after the comments that follow it."""
     if isinstance(node, yaml.ScalarNode) or node.flow_style:
-        return int(node.end_mark.line) - (node.end_mark.column == 0)
+        return int(node.end_mark.line - (node.end_mark.column == 0))
     return _last_line(node.value[-1][1] if isinstance(node, yaml.MappingNode) else node.value[-1])
