@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from copy import deepcopy
 
 import pytest
@@ -9,9 +10,11 @@ from msgspec.structs import replace
 
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.steps import consent, injection, preparation, selection
+from evenkeel.chaos.faults.changes import edit
 from evenkeel.chaos.safety import irreversible
 from evenkeel.chaos.safety.blast_radius import Effect, Footprint, read_pods
 from evenkeel.chaos.safety.irreversible import Harm
+from evenkeel.chaos.safety.rollback import IncompleteRollbackError
 from evenkeel.kube.rest import Rest
 from tests.chaos import own_files
 from tests.chaos.fake_api import PODS, pod
@@ -322,6 +325,7 @@ def test_a_drain_spares_the_jobs_and_unmanaged_pods_of_bystanders(api, settings,
     [
         (terminate(ns="reference", label_selector="app=web"), True),
         (terminate(ns="reference", name_pattern="web-"), False),
+        (python("chaosk8s.deployment.actions.scale_deployment", ns="reference", name="web", replicas=3), False),
         (terminate(ns="reference", name_pattern="${later}"), True),
         (python("chaosk8s.node.actions.drain_nodes", name="worker-1"), True),
         (shell("kubectl -n reference delete pod -l app=web"), True),
@@ -348,3 +352,17 @@ def test_a_users_file_does_not_delete_volumes_by_scaling(api, settings, tmp_path
     step = python("chaosk8s.statefulset.actions.scale_statefulset", ns="reference", name="db", replicas=replicas)
     plan = runner.plan(own_files.write(tmp_path, method=[step]), replace(settings, accept_outage=True))
     assert ["whenScaled" in refusal for refusal in plan.refusals] == ([True] if is_refused else [])
+
+
+@pytest.mark.parametrize(("disposable_data", "is_deleted"), [([], False), (["reference/web"], True)])
+def test_the_rollback_of_a_patch_keeps_a_restarted_pod_with_data(api, settings, tmp_path, disposable_data, is_deleted):
+    as_web(api, POSTGRES, 1)
+    api.objects[f"{PODS}/web-0"]["spec"]["containers"][0]["envFrom"] = [{"configMapRef": {"name": "settings"}}]
+    path = f"{NAMESPACE}/configmaps/settings"
+    metadata = {"name": "settings", "namespace": "reference", "uid": "1"}
+    api.objects[path] = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata}
+    stale = [api.objects[f"{PODS}/web-0"]["metadata"]["uid"]]
+    edit.Edit(forward={"data": {"mode": "new"}}, is_undone=True, stale=stale).save(tmp_path / "edit")
+    with nullcontext() if is_deleted else pytest.raises(IncompleteRollbackError, match="disposable_data"):
+        edit.undo(settings.open_cluster(), path, "1", str(tmp_path / "edit"), None, True, disposable_data)
+    assert (f"DELETE {PODS}/web-0" in api.changed) == is_deleted

@@ -9,9 +9,10 @@ from typing import Any
 
 from evenkeel.chaos.context.application import DEPLOYMENT, STATEFUL_SET, Application, pods_of
 from evenkeel.chaos.faults.changes.footprint import deletes_volumes_when_scaled
+from evenkeel.chaos.faults.disruption import rollout_effect
 from evenkeel.chaos.faults.files.activities import Activity, is_namespace_name, variable_names
 from evenkeel.chaos.safety import overlap
-from evenkeel.chaos.safety.blast_radius import Footprint, read_pods
+from evenkeel.chaos.safety.blast_radius import Effect, Footprint, read_pods
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
@@ -64,6 +65,7 @@ def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
         namespace=namespaces.pop() if len(namespaces) == 1 else "",
         max_pods=sum(part.max_pods for part in removing_pods),
         max_nodes=sum(min(part.max_nodes, len(part.nodes)) for part in removing_pods),
+        effect=Effect.STOPPED if {part.effect for part in removing_pods} == {Effect.STOPPED} else Effect.DELETED,
         once=all(part.once for part in removing_pods),
     )
     if cordoned:
@@ -178,4 +180,5 @@ def _resized(rest: Rest, action: str, arguments: Arguments) -> Footprint:
     if action in SCALE_ACTIONS:
         removed = len(uids) - int(arguments["replicas"])
         return Footprint(uids=uids if removed else (), namespace=namespace, max_pods=max(removed, 0), once=True)
-    return Footprint(uids=uids, namespace=namespace, max_pods=deployment_bounds(workload, len(uids)).unavailable)
+    unavailable = deployment_bounds(workload, len(uids)).unavailable
+    return Footprint(uids=uids, namespace=namespace, max_pods=unavailable, effect=rollout_effect(workload))

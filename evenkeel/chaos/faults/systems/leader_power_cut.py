@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import dataclasses
+
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.fault import Evidence, Fault
@@ -28,7 +30,7 @@ class LeaderPowerCut(Fault):
         permissions=stateful.PERMISSIONS,
         why_not_applicable=stateful.why_not_applicable,
     )
-    disruption = leader_node_failure.DISRUPTION
+    disruption = dataclasses.replace(leader_node_failure.DISRUPTION, footprints=node_failures.power_footprints)
     timing = stateful.TIMING
     observers = leader_node_failure.OBSERVERS
     checks = (Eventually(leader_node_failure.check_members_rejoin, "return"), *stateful.CHECKS)
