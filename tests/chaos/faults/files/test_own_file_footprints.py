@@ -101,9 +101,11 @@ def test_a_rollout_hits_what_its_strategy_allows(api: FakeApi, rest: Rest) -> No
 
 def test_the_pods_of_all_namespaces_are_listed_only_for_a_file_that_names_several(api: FakeApi, rest: Rest) -> None:
     api.objects["/api/v1/namespaces/shop/pods/db-0"] = pod("shop", "db-0", "worker-1")
+    owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "controller": True}
+    api.objects["/api/v1/namespaces/shop/pods/db-0"]["metadata"]["ownerReferences"] = [owner]
     api.objects["/apis/apps/v1/namespaces/shop/statefulsets/db"] = {"metadata": {}, "spec": {"selector": {}}}
     stop = python("chaosk8s.statefulset.actions.scale_statefulset", ns="shop", name="db", replicas=0)
-    assert outages(rest, stop) == outages(rest, terminate(ns="shop")) == ["db-0"]
+    assert outages(rest, stop) == outages(rest, terminate(ns="shop")) == ["db"]
     assert ("GET", "/api/v1/pods") not in api.requests
     assert "web" in outages(rest, stop, scale(0))
     assert ("GET", "/api/v1/pods") in api.requests
