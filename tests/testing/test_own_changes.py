@@ -604,13 +604,13 @@ def test_no_consent_permits_a_patch_that_deletes_volumes(
         "template": {"metadata": {"labels": LABELS}, "spec": CONTAINERS},
         "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"},
     }
-    path = shop.create("apps/v1/statefulsets", "db", spec=spec)
-    for name in ("db-0", "db-1"):
-        shop.add_pod(name, "StatefulSet", "db")
+    path = shop.create("apps/v1/statefulsets", "files", spec=spec)
+    for name in ("files-0", "files-1"):
+        shop.add_pod(name, "StatefulSet", "files")
     chaos = Chaos(replace(cluster, accept_outage=True), request)
     with (
         pytest.raises(Failed, match="whenScaled"),
-        chaos.patched(f"sts/{shop.namespace}/db", {"spec": {"replicas": 1}}),
+        chaos.patched(f"sts/{shop.namespace}/files", {"spec": {"replicas": 1}}),
     ):
         pass
     assert shop.read(path)["metadata"]["generation"] == 1
