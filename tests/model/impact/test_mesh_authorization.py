@@ -118,3 +118,9 @@ def test_a_policy_of_a_gateway_applies_to_its_routes(target, expected):
 )
 def test_a_policy_of_another_mesh_makes_the_services_in_its_reach_unknown(policy, expected):
     assert status(row(*web(), policy)) == expected
+
+
+@pytest.mark.parametrize(("fault", "expected"), [({"abort": {"httpStatus": 503}}, "?"), ({}, "up")])
+def test_a_route_that_injects_errors_makes_its_service_unknown(fault, expected):
+    spec = {"hosts": ["web"], "http": [{"fault": fault, "route": [{"destination": {"host": "web"}}]}]}
+    assert status(row(*web(), shop_object("VirtualService", "web", "networking.istio.io/v1", spec=spec))) == expected

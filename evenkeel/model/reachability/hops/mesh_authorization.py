@@ -1,4 +1,4 @@
-"""Doubts each request that the authorization policies of a service mesh may reject.
+"""Doubts each request that the authorization policies or injected faults of a service mesh may reject.
 
 A `Break` is a problem that makes requests fail even without a disruption. Those of this hop are never certain.
 
@@ -49,7 +49,8 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
     others = snapshot.derive(_other_policies)
     has_istio = bool(snapshot.derive(_enforced_policies))
     for server in (component for component in inventory.behind(request.service) if component.serves):
-        blocker = _of_other_mesh(inventory, others, server)
+        blocker = snapshot.derive(_aborting_routes).get(request.service.reference)
+        blocker = blocker or _of_other_mesh(inventory, others, server)
         if blocker is None and has_istio:
             blocker = _at_server(snapshot, request, server) or _at_proxy(snapshot, request)
         if blocker is not None:
@@ -61,6 +62,19 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
                 certainty=Certainty.POSSIBLE,
             )
             return
+
+
+def _aborting_routes(snapshot: Snapshot) -> dict[str, Object]:
+    """Return a VirtualService that injects errors, by the reference of each Service whose requests get them."""
+    inventory = snapshot.derive(inventory_of)
+    return {
+        service.reference: virtual
+        for virtual in inventory.snapshot.list_objects(VirtualService)
+        for route in virtual.typed_spec.http or ()
+        if mapping(route.fault, "abort")
+        for entry in route.route or ()
+        if (service := inventory.services.resolve(entry.destination.host, virtual.namespace))
+    }
 
 
 def _other_policies(snapshot: Snapshot) -> list[tuple[Object, bool]]:
