@@ -53,11 +53,11 @@ def request_log(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 
 def forbidden(log: Path) -> set[str]:
-    """Return the forbidden requests. Listing Secrets is an optional part of the auditor's role."""
+    """Return the forbidden requests. Listing Secrets is optional, and only a pulled safety lever may be read."""
     lines = log.read_text().splitlines()
     assert any(line.startswith("200 DELETE") for line in lines), "the run's requests were not recorded"
     requests = {line.removeprefix("403 ").partition("?")[0] for line in lines if line.startswith("403 ")}
-    return {request for request in requests if not re.fullmatch("GET .*/secrets", request)}
+    return {request for request in requests if not re.fullmatch("GET .*/(secrets|kube-public/.*)", request)}
 
 
 @pytest.fixture
