@@ -76,7 +76,7 @@ OPTIONS = {
         "Let this command change the cluster; without it the command only reads.", default=False
     ),
     "accept_outage": Option("Let a fault hit the last Ready pod of a service; a dry run lists them.", default=False),
-    "stop_after_outage": Option("Roll a fault back when an outage lasts longer; 0 sets no limit.", "SECONDS", 0.0),
+    "stop_after_outage": Option("Roll a fault back when an outage lasts longer, such as 30s.", "DURATION", ""),
     "stop_on_query": Option("Roll a fault back when this expression holds; may be repeated.", "PROMQL", []),
     "stop_on_alert": Option("Roll a fault back when this alert fires; a glob, may be repeated.", "NAME", []),
     "run_dir": Option("Directory for run.json and the reports.", "DIR"),

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
+from evenkeel.base.timing.durations import parse_duration
 from evenkeel.cli import options
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
 
@@ -51,8 +52,6 @@ EDGE_OPTIONS: options.OptionGroup = {
 
 def to_seconds(duration: str, option: str) -> float:
     """Return the seconds of a duration such as `30m`, or end the command with an error about `option`."""
-    from evenkeel.chaos.prove.durations import parse_duration
-
     try:
         return parse_duration(duration)
     except ValueError as error:

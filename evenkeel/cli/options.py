@@ -168,7 +168,7 @@ OBSERVATION_OPTIONS: OptionGroup = {
     **suite_options("prometheus_url", "grafana_url"),
     **suite_options("data", envvar="EVENKEEL_DATA"),
     **suite_options("allow_disruption", "accept_outage"),
-    **suite_options("stop_after_outage", min=0),
+    **suite_options("stop_after_outage"),
     **suite_options("stop_on_query", "stop_on_alert"),
 }
 """The options that permit disruption and configure what is observed during a fault."""

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
-from evenkeel.base.confidentiality import free_text
+from evenkeel.base.confidentiality import free_text, private_files
 from evenkeel.base.result.model import State
 from evenkeel.report import runs
 from evenkeel.report.history.stores import Bucket, StoreError
@@ -36,7 +36,7 @@ def upload_runs(store_url: str, base: Path) -> None:
         for directory in pending:
             marker = _marker_content(store_url, directory)
             _upload_run(bucket, directory, base)
-            runs.write_atomically(directory / UPLOADED_MARKER_FILE, marker.encode())
+            private_files.write_atomically(directory / UPLOADED_MARKER_FILE, marker.encode())
     except OSError as error:
         raise StoreError(f"{error.filename}: {error.strerror}") from error
 

@@ -20,8 +20,7 @@ from urllib.parse import quote
 
 import msgspec
 
-from evenkeel.base.confidentiality.private_files import DIRECTORY_MODE
-from evenkeel.base.confidentiality.private_files import write_atomically as write_atomically
+from evenkeel.base.confidentiality.private_files import DIRECTORY_MODE, write_atomically
 from evenkeel.base.inputs import bounded_file, work_tree
 from evenkeel.base.inputs.limits import MAX_RESPONSE_MIB, MIB
 from evenkeel.base.result.model import Cluster, Matrix, Run, State, Summary, encode

@@ -17,6 +17,7 @@ import msgspec
 from evenkeel.base import profile as profiles
 from evenkeel.base.confidentiality import free_text
 from evenkeel.base.profile import Profile, measurements, on_kind, policy_file
+from evenkeel.base.timing.durations import parse_duration
 from evenkeel.base.wording import relative_path
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.aim import Aim
@@ -228,6 +229,11 @@ def from_options(options: Mapping[str, Any]) -> Settings:
     values["context_named_by_user"] = bool(values.get("context"))
     if directory := values.get("run_directory"):
         values["run_directory"] = str(Path(directory).absolute())  # a test may change the working directory
+    if isinstance(limit := values.get("stop_after_outage"), str):
+        try:
+            values["stop_after_outage"] = parse_duration(limit or "0", needs_unit=False)
+        except ValueError as error:
+            raise ValueError(f"--stop-after-outage {error}") from error
     return msgspec.convert(values, Settings, strict=False)
 
 

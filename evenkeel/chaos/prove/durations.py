@@ -5,7 +5,6 @@ A fault's targets are what it hits, and its subjects are the tests of the plan t
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection
 from dataclasses import replace
 from math import inf
@@ -49,7 +48,6 @@ _STEPS_S = {
     ScenarioStep.REFUSE: FINAL_REFUSAL_S,
     ScenarioStep.AWAIT_RESPONSES: 2 * CLIENT_STEADY_S,
 }
-_UNITS_S = {"h": 3600, "m": 60, "s": 1}
 
 
 def with_duration(application: Application, fault: PlannedFault, slowdown: float = 1.0) -> PlannedFault:
@@ -184,14 +182,3 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
     replaced_s = application.detection_s + max((service.eviction_s for service in hit), default=0.0) + start_s
     recovery_s = longest_s if None in outages_s else min(longest_s, max(MIN_OBSERVATION_S, outage_s, replaced_s))
     return recovery_s, NODE_RETURN_S + start_s
-
-
-def parse_duration(text: str) -> float:
-    """Return the seconds of a duration such as `90s`, `30m` or `1h30m`.
-
-    Raises:
-        ValueError: `text` has another format.
-    """
-    if not re.fullmatch(r"(\d+(\.\d+)?[hms])+", text):
-        raise ValueError(f"{text!r}: write a duration with its unit, such as 90s, 30m or 1h30m")
-    return sum(float(number) * _UNITS_S[unit] for number, unit in re.findall(r"([\d.]+)([hms])", text))

@@ -12,6 +12,7 @@ from evenkeel.base import profile as profiles
 from evenkeel.base.inputs import bounded_yaml, yaml_comments
 from evenkeel.base.profile import ProfileError, baseline, baseline_edit, reading
 from evenkeel.base.timing.durations import duration_s, parse_duration
+from evenkeel.chaos.context import settings
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.snapshot import manifests
 from evenkeel.sources import plain
@@ -122,3 +123,8 @@ def test_comments_are_carried_over_once():
     once = yaml_comments.carry_over("# header\na: 'x # y'  # mine\n", "# header\na: 1\n")
     assert once == yaml_comments.carry_over(once, "# header\na: 1\n") == "# mine\n# header\na: 1\n"
     assert yaml.safe_load(once) == {"a": 1}
+
+
+@pytest.mark.parametrize(("text", "seconds"), [("1m30s", 90), ("030", 30), ("", 0)])
+def test_an_option_takes_the_same_durations(text, seconds):
+    assert settings.from_options({"stop_after_outage": text}).stop_after_outage == seconds

@@ -22,7 +22,6 @@ from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.history.calls import without_message
 from evenkeel.chaos.result import UNKNOWN, Check
-from evenkeel.report.runs import write_atomically
 
 SUFFIX = ".history.json.gz"
 MAX_MIB = 128  # before compression; about a million calls
@@ -42,7 +41,7 @@ def save(history: msgspec.Struct, path: Path) -> None:
         raise HistoryError(f"{path} would be larger than {MAX_MIB} MiB; send fewer requests")
     try:
         private_files.make_directory(path.parent)
-        write_atomically(path, gzip.compress(content, compresslevel=6))
+        private_files.write_atomically(path, gzip.compress(content, compresslevel=6))
     except OSError as error:
         raise HistoryError(f"{path} can't be written: {error.strerror or error}") from error
 

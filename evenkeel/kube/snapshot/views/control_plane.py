@@ -7,7 +7,6 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from evenkeel.base.timing.durations import duration_s as duration_s
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.snapshot import NotApplicable, Snapshot, Unreadable, View

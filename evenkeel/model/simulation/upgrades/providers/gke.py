@@ -12,8 +12,8 @@ from dataclasses import dataclass
 from math import ceil
 from typing import Any
 
+from evenkeel.base.timing.durations import duration_s
 from evenkeel.kube import unstructured
-from evenkeel.kube.snapshot.views.control_plane import duration_s
 from evenkeel.model.scheduling.state import NodeInfo
 from evenkeel.model.simulation.drain import drain, empty
 from evenkeel.model.simulation.engine import Process, Simulation
