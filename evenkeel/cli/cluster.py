@@ -155,7 +155,10 @@ def heal(
         typer.Option("--namespace", "-n", metavar="NAME", help="Roll back only in this namespace."),
     ] = "",
     timeout_s: Annotated[
-        float, typer.Option("--timeout", metavar="SECONDS", help="Timeout for the rollbacks, in seconds.")
+        float,
+        typer.Option(
+            "--timeout", metavar="DURATION", parser=options.seconds, help="Timeout for the rollbacks, such as 2m."
+        ),
     ] = 60.0,
     take_over: Annotated[
         bool,
