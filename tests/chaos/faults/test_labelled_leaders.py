@@ -40,8 +40,10 @@ def context(cluster: KubeconfigCluster) -> ExperimentContext:
     return ExperimentContext(cluster, rest, [Application("Deployment", namespace, "web")], target=TARGET)
 
 
-def add_pod(context: ExperimentContext, name: str, labels: dict[str, str], *, ready: bool = True) -> None:
-    owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": "1", "controller": True}
+def add_pod(
+    context: ExperimentContext, name: str, labels: dict[str, str], *, ready: bool = True, kind: str = "StatefulSet"
+) -> None:
+    owner = {"apiVersion": "apps/v1", "kind": kind, "name": "db", "uid": "1", "controller": True}
     metadata = {"name": name, "labels": labels, "ownerReferences": [owner]}
     context.rest.post(resource_path("pods", context.app_namespace), {"metadata": metadata, "spec": SPEC})
     status = {"phase": "Running", "conditions": [{"type": "Ready", "status": str(ready)}]}
@@ -79,6 +81,7 @@ def test_leader_and_members_are_found_and_a_successor_is_seen(
 ) -> None:
     add_database(context, members, leader)
     add_pod(context, "pooler", {"cnpg.io/cluster": "db", "cnpg.io/podRole": "pooler"})
+    add_pod(context, "backup", members, kind="Job")
     context.leader_selector = selector
     assert stateful.why_not_applicable(context) == ""
     assert stateful.select_leader(context, TARGET).name == "db-1"
