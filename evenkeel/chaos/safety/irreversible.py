@@ -288,7 +288,8 @@ def _with_declarations(rest: Rest, owner: _Owner, workload: Workload, pod: Pod) 
         owner_references=found.metadata.owner_references if found else None,
     )
     read = (_read(rest, "configmaps", owner.namespace, name, ConfigMap) for name in config_map_names(workload))
-    objects = {**workload.snapshot.objects, ConfigMap: [config_map for config_map in read if config_map]}
+    objects = dict(workload.snapshot.objects)
+    objects[ConfigMap] = [config_map for config_map in read if config_map]
     return Workload(Snapshot(objects, source="live"), replace(workload.object, metadata=metadata))
 
 

@@ -109,14 +109,14 @@ def _store(container: Container) -> str:
         if (product := product_of(name)) and (product.keeps_data or product.backing_service):
             return product.title
         if names_data_store(name):
-            return name
+            return str(name)
     return ""
 
 
 def _data_directory(container: Container) -> str:
     """Return the data directory that a flag or a variable sets, or else that of an official image, if any."""
     product = product_of(program_name(container))
-    names = "|".join(filter(None, (_DIRECTORY_SETTING, product and product.data_dir_setting)))
+    names = "|".join(filter(None, (_DIRECTORY_SETTING, product.data_dir_setting if product else "")))
     settings = " ".join([*container.command_words, *(f"{item.name}={item.value}" for item in container.env or ())])
     if match := re.search(rf"""(?<!\S)(?:{names})[= ]["']?(?P<path>/[\w./-]*)?""", settings):
         return match["path"] or ""
