@@ -36,7 +36,7 @@ def try_first(run: ExperimentRun) -> bool:
 
     def try_one(app: Application) -> bool:
         pods, most = hit[app]
-        if context.is_hit_by_others(app) or canary.has_succeeded(context.about(app)) or most < 2:
+        if most < 2 or context.is_hit_by_others(app) or canary.has_succeeded(context.about(app)):
             return False
         # The fault should meet the application as it is placed now, so prefer a pod on a node that is spared.
         own = context.about(app).app_pods() if app in map(_workload, context.applications) else []
