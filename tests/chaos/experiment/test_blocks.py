@@ -121,7 +121,7 @@ def test_a_prepared_fault_is_refused_once_its_victim_is_the_last_pod(api: FakeAp
             keep_replicas(api, 1)
             kill.start()
 
-    with pytest.raises(Failed, match="--accept-outage"):
+    with pytest.raises(Failed, match="its only pod"):
         ignore_the_refusal()
     assert killed_pods(api) == []
 

@@ -25,7 +25,7 @@ from evenkeel.chaos.safety.state import journal_paths
 from evenkeel.testing import Chaos
 from tests.chaos.conftest import SHORT_WAITS
 from tests.chaos.fake_api import PODS, WEB, FakeApi
-from tests.chaos.own_files import hypothesis, python, shell, write
+from tests.chaos.own_files import hypothesis, python, shell, with_disposable_data, write
 from tests.chaos.run_process import ROOT
 
 pytestmark = pytest.mark.integration(waits=True)
@@ -167,7 +167,10 @@ def test_the_application_has_one_replica_less_during_the_block(
 
 
 @pytest.mark.parametrize("name", ["terminate-pods", "drain-node", "scale-down"])
-def test_a_shipped_action_needs_consent_for_the_last_pod(api: FakeApi, settings: Settings, name: str) -> None:
+def test_a_shipped_action_needs_consent_for_the_last_pod(
+    api: FakeApi, settings: Settings, tmp_path: Path, name: str
+) -> None:
+    settings = with_disposable_data(settings, tmp_path)
     assert runner.plan(name, settings).refusals == []
     api.spec["replicas"] = 1
     for number in (1, 2, 3):
@@ -182,6 +185,8 @@ def test_a_stateful_set_is_scaled_down_only_if_it_keeps_its_volumes(
     _, manifest = api.respond("GET", WEB, {}, None)
     manifest["spec"]["persistentVolumeClaimRetentionPolicy"] = {"whenScaled": when_scaled}
     api.objects[WEB.replace("deployments", "statefulsets")] = manifest
+    for pod in api.list_objects(PODS):
+        pod["metadata"]["ownerReferences"][0]["kind"] = "StatefulSet"
     plan = runner.plan("scale-down", replace(settings, app="statefulset/reference/web"))
     assert (not plan.not_applicable, not plan.refusals) == (applies, applies)
 
