@@ -58,6 +58,7 @@ nav:
       - how-to/load.md
       - how-to/nodes.md
       - how-to/scheduled-runs.md
+      - how-to/stop-and-heal.md
       - how-to/evidence.md
       - how-to/lab.md
       - how-to/troubleshooting.md

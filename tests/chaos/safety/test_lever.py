@@ -50,6 +50,7 @@ def test_a_running_fault_is_rolled_back_by_the_lever_of_the_other_scope(
 def test_the_lever_ends_a_pytest_session_and_refuses_the_next(cluster: Cluster, tmp_path: Path) -> None:
     (tmp_path / "test_own.py").write_text(USERS_TESTS.format(app=cluster.shop.app))
     (tmp_path / "conftest.py").write_text('pytest_plugins = ["evenkeel.testing"]')
+    (tmp_path / "evenkeel.yaml").write_text(f"disruption: {{namespaces: [{cluster.shop.namespace}]}}")
     options = [f"--kubeconfig={cluster.editor}", "--context=test", "--allow-disruption", "--accept-outage"]
     pytest_ = [
         sys.executable,

@@ -30,7 +30,7 @@ from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.cluster_history import NodeState
-from evenkeel.chaos.safety import preflight, run_namespace, safety_session
+from evenkeel.chaos.safety import lever, preflight, records, run_namespace, safety_session
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.lease import LeaseBusyError
@@ -111,6 +111,7 @@ class Supervisor:
         """
         confidential = any(target.from_profile for target in self._targets)
         needed = [*run_namespace.PERMISSIONS, *client.PERMISSIONS, *(client.SECRET_PERMISSIONS if confidential else ())]
+        needed += [*records.permissions(run_namespace.NAMESPACE), lever.PERMISSION]
         if refusals := preflight.require_permissions(self._rest, [*needed, *run_namespace.permissions(self._rest)]):
             missing = ", ".join(refusal.observed for refusal in refusals)
             raise ProbeError(f"--probe-pods: this account {missing}; grant that, or use probes that have a `url`")

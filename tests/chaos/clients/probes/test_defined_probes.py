@@ -29,6 +29,7 @@ from evenkeel.chaos.experiment.measuring import clients
 from evenkeel.chaos.experiment.run import run
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.result import Result, parse_timestamp
+from evenkeel.chaos.safety import records
 from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.report import origin
@@ -92,8 +93,10 @@ def test_a_real_request_sees_the_outage_that_a_connect_misses_and_leaks_nothing(
     visible += [kubelet.log(pod, 10_000)[1].encode() for pod in kubelet.processes]
     visible += [content_of(file) for top in ("run", "state") for file in (tmp_path / top).rglob("*") if file.is_file()]
     assert SECRET.encode() not in b"".join(visible)
-    assert [path for path in objects if "/secrets/" in path]
-    assert not [path for path in api.objects if "/secrets/" in path]
+    record = f"/api/v1/namespaces/evenkeel/secrets/{records.SECRET_NAME}"
+    assert SECRET.encode() not in b"".join(map(b64decode, objects[record]["data"].values()))
+    assert [path for path in objects if "/secrets/" in path and path != record]
+    assert [path for path in api.objects if "/secrets/" in path] == [record]
 
 
 def test_clients_whose_log_stalls_during_an_outage_do_not_end_the_observation(

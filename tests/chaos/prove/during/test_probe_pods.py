@@ -111,4 +111,4 @@ def test_old_pods_are_renewed_and_their_samples_freed(rig: Rig, monkeypatch: pyt
     assert wait_until(lambda: not first.keys() & rig.running().keys(), 30)
     rig.finish(series)
     assert series.holes == []
-    assert sum("/secrets/" in path for path in rig.api.objects) == supervision.POD_COUNT
+    assert sum("/secrets/" in path for path in rig.api.objects) == supervision.POD_COUNT + 1  # and the run's record
