@@ -109,15 +109,6 @@ def _check_data_url(url: str) -> None:
         raise pytest.UsageError(one_line(str(error))) from error
 
 
-def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    """Say who has stopped the run with the safety lever, because pytest shows no log of an interrupted test."""
-    if config.getoption("evenkeel_allow_disruption", default=False):
-        from evenkeel.chaos.safety import safety_session
-
-        for stop in safety_session.stops_seen:
-            terminalreporter.write_line(str(stop), red=True)
-
-
 def pytest_collection_finish(session: pytest.Session) -> None:
     """End the session before any test runs if every experiment would be refused. Raises `pytest.UsageError` then."""
     config = session.config

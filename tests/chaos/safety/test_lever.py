@@ -59,7 +59,7 @@ def test_the_lever_ends_a_pytest_session_and_refuses_the_next(cluster: Cluster, 
         "test_own.py",
         "--profile=kubeadm",
         *options,
-        f"--namespace={cluster.shop.namespace}",
+        "--policy=evenkeel.yaml",
     ]
     with (tmp_path / "log").open("wb") as log:
         process = subprocess.Popen(pytest_, cwd=tmp_path, stdout=log, stderr=log, start_new_session=True)

@@ -308,10 +308,10 @@ def test_a_probe_that_can_not_be_sent_is_refused_before_any_change(
     assert SECRET not in result.reason
 
 
-def test_dry_run_names_the_missing_permission_to_create_secrets(
+def test_dry_run_names_the_missing_permission_to_delete_secrets(
     api: FakeApi, settings: Settings, kubelet: FakeKubelet
 ) -> None:
-    api.forbidden = {"create secrets"}
+    api.forbidden = {"deletecollection secrets"}
     assert not runner.plan("pod-kill", settings).refusals
     assert "secrets" in runner.plan("pod-kill", with_probes(settings, ORDER)).refusals[0]
 
