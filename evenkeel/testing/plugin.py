@@ -244,7 +244,12 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    """Say how many tests with `under_fault` ran without their fault."""
+    """Say who has stopped the run, and how many tests with `under_fault` ran without their fault."""
+    if config.getoption("evenkeel_allow_disruption", default=False):
+        from evenkeel.chaos.safety import safety_session
+
+        for stop in safety_session.stops_seen:  # pytest shows no log of an interrupted test
+            terminalreporter.write_line(str(stop), red=True)
     reports = [*terminalreporter.stats.get("passed", ()), *terminalreporter.stats.get("failed", ())]
     if without_fault := sum(_NO_FAULT_PROPERTY in getattr(report, "user_properties", ()) for report in reports):
         tests = f"{without_fault} {'test' if without_fault == 1 else 'tests'} with {marker.NAME}"
