@@ -65,7 +65,7 @@ class DnsFailure(Fault):
     application_targets = tuple(targets)
     aims = (NamedWorkloads,)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
-    disruption = FaultDisruption(footprints=with_effect(Effect.NONE), only_pods=True)
+    disruption = FaultDisruption(footprints=with_effect(Effect.UNRESPONSIVE), only_pods=True)
     timing = Timing(observe_s=(35, 36), healthy_within_s=60)
     persistence = Persistence(
         escapes=_NewPods, why_no_effect=lambda victim, after, is_judged_whole: "" if after[DROPPED] else NO_LOOKUP
