@@ -28,7 +28,10 @@ def service(
     calls: str = "",
     probe: Manifest | None = None,
 ) -> list[Manifest]:
-    """Return the ConfigMap, Service and workload of programs/app.py. `probe` changes its `httpGet`."""
+    """Return the ConfigMap, Service and workload of programs/app.py, which is stateless.
+
+    `probe` changes its `httpGet`.
+    """
     variables = {"MODE": mode} | ({"API_URL": f"http://{calls}:80/"} if calls else {})
     request = {"path": "/healthz", "port": 8080, **(probe or {})}
     container = {
@@ -55,10 +58,12 @@ def service(
     template = {"metadata": {"labels": labels}, "spec": pod}
     spec = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
     ports = [{"name": "http", "port": 80, "targetPort": 8080}]
+    workload = manifest("apps/v1", kind, name, spec=spec | ({"serviceName": name} if kind == "StatefulSet" else {}))
+    workload["metadata"]["annotations"] = {"evenkeel.dev/state": "none"}
     return [
         manifest("v1", "ConfigMap", "code", data={file.name: file.read_text() for file in PROGRAMS.glob("*.*")}),
         manifest("v1", "Service", name, spec={"selector": labels, "ports": ports}),
-        manifest("apps/v1", kind, name, spec=spec | ({"serviceName": name} if kind == "StatefulSet" else {})),
+        workload,
     ]
 
 

@@ -39,8 +39,9 @@ def order():
 
 
 def fragile(name: str = "web", kind: str = "Deployment", replicas: int = 2, **variables: object) -> list[Manifest]:
-    """Return the objects of programs/fragile.py."""
+    """Return the objects of programs/fragile.py, which say nothing about its data."""
     objects = service(name, kind=kind, replicas=replicas)
+    del objects[-1]["metadata"]["annotations"]
     [container] = pod_spec(objects)["containers"]
     container["command"][-1] = "/code/fragile.py"
     container["env"] = [{"name": variable, "value": str(value)} for variable, value in variables.items()]

@@ -46,7 +46,8 @@ def caller_footprints(context: ExperimentContext, victim: Victim) -> list[Footpr
     All of these pods fail if the caller can't work without its dependency.
     """
     return [
-        Footprint(uids=victim.uids, namespace=namespace, effect=Effect.UNRESPONSIVE) for namespace in caller_namespaces(victim)
+        Footprint(uids=victim.uids, namespace=namespace, effect=Effect.UNRESPONSIVE)
+        for namespace in caller_namespaces(victim)
     ]
 
 
