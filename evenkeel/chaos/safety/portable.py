@@ -94,6 +94,7 @@ class _Patch(_AtPath):
     edit_file: str
     revisions: list[str] | None = None
     accept_outage: bool = False
+    disposable_data: list[str] = []
 
 
 class _PrunedRevision(_AtPath):

@@ -102,6 +102,7 @@ def test_fault_uses_exactly_the_permissions_that_it_declares(api: FakeApi, setti
     common.append(Permission("list", "leases", "coordination.k8s.io"))  # optional: finds runs in single namespaces
     common.append(Permission("list", "endpointslices", "discovery.k8s.io"))  # optional: Services of other namespaces
     common.append(Permission("list", "services", "", "reference"))  # optional: notices what others change in them
+    common.append(Permission("list", "services", "", "kube-system"))  # optional: whether a victim may hold data
     declared = [
         *common,
         *(p.within(settings.applications[0].namespace) for p in catalogue.fault(id_).requirements.permissions),
