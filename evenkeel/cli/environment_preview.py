@@ -28,7 +28,7 @@ from evenkeel.chaos.load.scaling_objectives import ScalingRules, ScalingSettings
 from evenkeel.chaos.load.scenarios.autoscaling import ONLY_DEPLOYMENTS
 from evenkeel.chaos.prove import estimation, experiments
 from evenkeel.chaos.prove.model import Application, Plan, Service, hits_nodes
-from evenkeel.chaos.prove.planner import NO_DEFAULT_TIME_REASON, Constraints, make_plan
+from evenkeel.chaos.prove.planner import Constraints, make_plan
 from evenkeel.chaos.prove.scope import Scope
 from evenkeel.cli import custom_suites, external_calls, prove_text
 from evenkeel.cli.output import wrap_to_terminal
@@ -111,10 +111,8 @@ class Preview:
         lines += [FROM_MANIFESTS, *self._further_tests()]
         omissions = [*untested_lines(plan.untested), *self._omissions()]
         lines += ["", "Not tested:", *(f"  {line}" for line in omissions)] if omissions else []
-        reason = ""
-        if any(untested.reason == NO_DEFAULT_TIME_REASON for untested in plan.untested):
-            reason = "some tests don't fit into the default time; set --time"
-        elif not plan.faults:
+        reason = next((left.reason for left in plan.untested if left.omission is Omission.NOT_MEASURED), "")
+        if not (reason or plan.faults):
             lacks_time = any(untested.omission is Omission.NO_TIME for untested in plan.untested)
             reason = "no fault fits into --time" if lacks_time else "the manifests show nothing that a fault could test"
         lines += [f"Exit code {EXIT_NOTHING_EVALUATED}: {reason}."] if reason else []

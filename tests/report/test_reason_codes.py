@@ -25,7 +25,7 @@ NOT_OUR_PROSE = {
     "helm.py": {"message"},
     "interference.py": {"condition.message", "event.message"},
     "pod_lives.py": {"event.message"},
-    "rollout.py": {"status.state.waiting.reason"},
+    "crashes.py": {"waiting.reason"},
     # These are labels from a closed set, which the same constants write and read.
     "probe_results.py": {"hole.reason"},
     "configuration.py": {"soft_reason"},

@@ -14,8 +14,8 @@ from datetime import UTC, datetime
 from pathlib import Path
 from types import SimpleNamespace
 
-import httpx
 import pytest
+import requests
 from msgspec.structs import replace
 
 from evenkeel.base.confidentiality import free_text
@@ -230,12 +230,13 @@ def test_the_message_of_a_database_is_private() -> None:
 
 
 def test_an_exception_is_shown_with_its_status_or_exit_code() -> None:
-    request = httpx.Request("GET", f"http://127.0.0.1/{SECRET}")
+    response = requests.Response()
+    response.status_code = 503
     errors = [
-        httpx.HTTPStatusError(SECRET, request=request, response=httpx.Response(503)),
+        requests.HTTPError(SECRET, response=response),
         subprocess.CalledProcessError(2, ["mysql", f"-p{SECRET}"]),
     ]
-    assert list(map(free_text.describe, errors)) == ["HTTPStatusError (status 503)", "CalledProcessError (exit code 2)"]
+    assert list(map(free_text.describe, errors)) == ["HTTPError (status 503)", "CalledProcessError (exit code 2)"]
 
 
 @pytest.mark.parametrize(

@@ -38,6 +38,7 @@ class Trigger(msgspec.Struct, frozen=True):
     message: str
     met: bool
     at: float
+    condition: str = ""  # the name of the condition, if it was met
 
 
 class Stopped(KeyboardInterrupt):
@@ -50,7 +51,9 @@ def evaluate(condition: StopCondition) -> Trigger | None:
         observed = condition.evaluate()
     except Exception as error:
         return Trigger(f"{condition.name} could not be evaluated: {error}", met=False, at=time.monotonic())
-    return Trigger(f"{condition.name}: {observed}", met=True, at=time.monotonic()) if observed else None
+    if not observed:
+        return None
+    return Trigger(f"{condition.name}: {observed}", met=True, at=time.monotonic(), condition=condition.name)
 
 
 class Monitor:

@@ -10,7 +10,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.application import STATEFUL_SET
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
 from evenkeel.chaos.faults.fault import BlockEnd, UnprovenError
-from evenkeel.chaos.faults.pods.crashes import FAILURES
+from evenkeel.chaos.faults.pods.crashes import start_failure
 from evenkeel.chaos.faults.pods.revisions import kept_pods
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import StatefulSet
@@ -69,4 +69,4 @@ def await_stall(context: ExperimentContext, old_revisions: Collection[str], end:
 
 def _has_failed(pod: Pod) -> bool:
     statuses = (*(pod.status.init_container_statuses or ()), *(pod.status.container_statuses or ()))
-    return any(status.state.waiting is not None and status.state.waiting.reason in FAILURES for status in statuses)
+    return any(map(start_failure, statuses))

@@ -64,9 +64,15 @@ def _crash(rest: Rest, pod: Pod) -> str:
             reason = "" if ended.reason in ("", "Error", "Completed") else f", {ended.reason}"
             log = "".join(f" ({line})" for line in _end_of_log(rest, pod, status.name))
             return f"has crashed: its container {status.name} exited with code {ended.exit_code}{reason}{log}"
-        if status.state.waiting is not None and status.state.waiting.reason in FAILURES:
-            return f"can't start: its container {status.name} is in {status.state.waiting.reason}"
+        if failure := start_failure(status):
+            return f"can't start: its container {status.name} is in {failure}"
     return ""
+
+
+def start_failure(status: ContainerStatus) -> str:
+    """Return the reason for which a container waits if that is one of `FAILURES`, or else an empty string."""
+    waiting = status.state.waiting
+    return waiting.reason if waiting is not None and waiting.reason in FAILURES else ""
 
 
 def _is_retrying(init: ContainerStatus) -> bool:
