@@ -20,8 +20,10 @@ from evenkeel.base.inputs.limits import MAX_OBJECTS, MAX_SNAPSHOT_MIB, MIB
 from evenkeel.base.result.dependencies import DependencyGraph
 from evenkeel.kube import decode, unstructured
 from evenkeel.kube.decode import Problem
-from evenkeel.kube.kinds import ALL_KINDS, by_key, key
+from evenkeel.kube.kinds import ALL_KINDS, by_key, by_model, key
 from evenkeel.kube.objects.base import Object
+from evenkeel.kube.objects.extension import CustomResourceDefinition
+from evenkeel.kube.objects.meshes import MESH_POLICIES
 from evenkeel.kube.snapshot import gc_pause
 from evenkeel.kube.snapshot.redaction import Redaction
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
@@ -62,6 +64,7 @@ class SnapshotFile(msgspec.Struct, kw_only=True):
     evidence: dict[str, RecordedEvidence] = {}
     dependencies: DependencyGraph | None = None
     usage: RecordedUsage | None = None
+    has_mesh_policies: bool = False  # earlier versions did not read `MESH_POLICIES`
 
 
 def save(
@@ -101,6 +104,7 @@ def save(
         evidence=recorded,
         dependencies=dependencies or snapshot.recorded_dependencies,
         usage=snapshot.recorded_usage,
+        has_mesh_policies=True,
     )
     compressed = gzip.compress(msgspec.json.encode(content), compresslevel=6)
     own_files.Signature(_START.pattern).write_named(path, compressed)
@@ -160,6 +164,8 @@ def load(path: Path) -> Snapshot:
             if kind is not None:  # skip kinds that only a newer Evenkeel knows, because no control here reads them
                 objects[kind.model] = decode.decode_each(kind, documents, problems.append)
     unreadable = {kind.model: reason for name, reason in saved.unreadable.items() if (kind := by_key(name)) is not None}
+    if not saved.has_mesh_policies:
+        unreadable |= _unsaved_mesh_policies(objects, unreadable)
     return Snapshot(
         objects,
         source="saved",
@@ -172,6 +178,18 @@ def load(path: Path) -> Snapshot:
         recorded_dependencies=saved.dependencies,
         recorded_usage=saved.usage,
     )
+
+
+def _unsaved_mesh_policies(
+    objects: dict[type[Object], list[Object]], unreadable: Collection[type[Object]]
+) -> dict[type[Object], str]:
+    """Return those of `MESH_POLICIES` that the cluster of an older snapshot may have had, each with the reason."""
+    defined = {definition.name for definition in objects.get(CustomResourceDefinition, ())}
+    return {
+        kind.model: "an earlier version saved the snapshot without them; save it again"
+        for kind in map(by_model, MESH_POLICIES)
+        if CustomResourceDefinition in unreadable or f"{kind.plural}.{kind.group}" in defined
+    }
 
 
 def _read_decompressed(path: Path) -> bytes:

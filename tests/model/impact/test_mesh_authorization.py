@@ -2,12 +2,21 @@
 
 from __future__ import annotations
 
+import gzip
+import json
+
 import pytest
 
+from evenkeel.base import profile
+from evenkeel.kube import raw
+from evenkeel.kube.client import Client, Response
+from evenkeel.kube.kinds import ALL_KINDS, by_api
+from evenkeel.kube.snapshot import live, saved
+from evenkeel.model.impact.matrix import estimate_matrix
 from tests.model.impact.clusters import shop_object
 from tests.model.impact.test_entry_points import HTTP, gateway, route
-from tests.model.impact.test_request_path import row, status, web
-from tests.model.simulation.builders import app, cluster_object
+from tests.model.impact.test_request_path import SERVER, row, status, web
+from tests.model.simulation.builders import app, cluster_object, nodes
 
 ISTIO = "security.istio.io/v1"
 
@@ -124,3 +133,79 @@ def test_a_policy_of_another_mesh_makes_the_services_in_its_reach_unknown(policy
 def test_a_route_that_injects_errors_makes_its_service_unknown(fault, expected):
     spec = {"hosts": ["web"], "http": [{"fault": fault, "route": [{"destination": {"host": "web"}}]}]}
     assert status(row(*web(), shop_object("VirtualService", "web", "networking.istio.io/v1", spec=spec))) == expected
+
+
+MESHES = [
+    ("linkerd-proxy", "servers", shop_object("Server", "web", "policy.linkerd.io/v1beta1")),
+    ("kuma-sidecar", "meshtrafficpermissions", shop_object("MeshTrafficPermission", "all", "kuma.io/v1alpha1")),
+    ("kuma-sidecar", "trafficpermissions", shop_object("TrafficPermission", "all", "kuma.io/v1alpha1")),
+    ("consul-dataplane", "serviceintentions", shop_object("ServiceIntentions", "web", "consul.hashicorp.com/v1alpha1")),
+]
+
+
+@pytest.fixture
+def read_cluster(monkeypatch):
+    """Return a function that reads a cluster in which the pods of shop/web, but not its template, have a sidecar."""
+
+    def read(sidecar, *extra, forbidden="", **facts):
+        objects = [*nodes("a1 b1 c1"), namespace(), *web("a1 b1 c1"), *extra]
+        for pod in (obj for obj in objects if obj["kind"] == "Pod"):
+            pod["spec"] = pod["spec"] | {"containers": [SERVER, {"name": sidecar, "image": "proxy:1"}]}
+
+        def get(client, path, *_, **__):
+            plural = path.rpartition("/")[2]
+            if plural in ("apis", forbidden):
+                return Response(403, b"{}")
+            kind = next(kind for kind in ALL_KINDS if kind.plural == plural and f"/{kind.group}" in path)
+            items = [obj for obj in objects if by_api(obj["apiVersion"], obj["kind"]) is kind]
+            return Response(200, json.dumps({"items": items}).encode())
+
+        monkeypatch.setattr(raw, "get", get)
+        return live.read(Client({"server": "http://127.0.0.1"}, {}), facts, evidence=False)
+
+    return read
+
+
+def status_in(snapshot):
+    [of_web] = [row for row in estimate_matrix(snapshot, profile.load("kubeadm")).rows if row.name == "shop/web"]
+    return status(of_web)
+
+
+@pytest.mark.parametrize(("sidecar", "plural", "policy"), MESHES)
+def test_a_policy_is_doubted_in_a_cluster_and_in_its_snapshot(read_cluster, tmp_path, sidecar, plural, policy):
+    for number, (cluster, expected) in enumerate(
+        [
+            (read_cluster(sidecar), "up"),
+            (read_cluster(sidecar, policy), "?"),
+            (read_cluster(sidecar, forbidden=plural), "?"),
+            (read_cluster("logger", forbidden=plural), "up"),
+        ]
+    ):
+        saved.save(cluster, path := tmp_path / f"{number}.json.gz")
+        assert (status_in(cluster), status_in(saved.load(path))) == (expected, expected)
+
+
+@pytest.mark.parametrize(
+    ("sidecar", "limits", "expected"),
+    [
+        ("istio-proxy", {}, "up"),
+        ("istio-proxy", {"forbidden": "authorizationpolicies"}, "?"),
+        ("linkerd-proxy", {"forbidden": "namespaces"}, "?"),
+        ("linkerd-proxy", {"forbidden": "serviceintentions"}, "up"),
+        ("linkerd-proxy", {"namespace": "shop"}, "up"),
+        ("kuma-sidecar", {"namespace": "shop"}, "?"),
+        ("consul-dataplane-web", {"namespace": "shop"}, "?"),
+    ],
+)
+def test_pods_are_doubted_if_policies_that_may_reach_them_were_not_read(read_cluster, sidecar, limits, expected):
+    assert status_in(read_cluster(sidecar, **limits)) == expected
+
+
+@pytest.mark.parametrize(("definition", "expected"), [("servers.policy.linkerd.io", "?"), ("cats.example.com", "up")])
+def test_an_earlier_snapshot_opens_and_is_doubted_if_it_may_lack_policies(read_cluster, tmp_path, definition, expected):
+    defined = cluster_object("CustomResourceDefinition", definition) | {"apiVersion": "apiextensions.k8s.io/v1"}
+    saved.save(read_cluster("linkerd-proxy", defined), path := tmp_path / "snapshot.json.gz")
+    content = json.loads(gzip.decompress(path.read_bytes()))
+    del content["has_mesh_policies"]
+    path.write_text(json.dumps(content))
+    assert status_in(saved.load(path)) == expected

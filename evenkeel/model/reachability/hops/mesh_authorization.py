@@ -13,27 +13,38 @@ from typing import NamedTuple
 
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.kube import selectors
+from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Namespace
 from evenkeel.kube.objects.gateway_api import Route
 from evenkeel.kube.objects.istio import AuthorizationPolicy, AuthorizationRule, Source, VirtualService
+from evenkeel.kube.objects.meshes import (
+    MESH_POLICIES,
+    LinkerdServer,
+    MeshTrafficPermission,
+    ServiceIntentions,
+    TrafficPermission,
+)
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.unstructured import mapping, text, texts
 from evenkeel.model.dependencies.inventory import Component, Inventory, inventory_of
 from evenkeel.model.reachability.hops.mutual_tls import is_in_mesh, may_be_in_mesh, root_namespaces
-from evenkeel.model.reachability.peers import Match
+from evenkeel.model.reachability.peers import Match, pods_of
 from evenkeel.model.reachability.request import Break, Certainty, Origin, Request
 
 _MAYBE = Match.LIKELY
 _LINKERD_DEFAULT = "config.linkerd.io/default-inbound-policy"
 _LINKERD_OPEN = ("", "all-unauthenticated", "audit")
-_OTHER_POLICIES = {
-    ("policy.linkerd.io", "Server"): False,
-    ("kuma.io", "MeshTrafficPermission"): True,
-    ("kuma.io", "TrafficPermission"): True,
-    ("consul.hashicorp.com", "ServiceIntentions"): True,
+_PROXIES: dict[type[Object], tuple[str, ...]] = {
+    LinkerdServer: ("linkerd-proxy",),
+    Namespace: ("linkerd-proxy",),  # it may set Linkerd's default policy
+    MeshTrafficPermission: ("kuma-sidecar",),
+    TrafficPermission: ("kuma-sidecar",),
+    ServiceIntentions: ("consul-dataplane", "envoy-sidecar"),
 }
-"""The policies of other meshes, whose specs are not read, and whether they reach beyond their namespace."""
+"""For each kind with policies, how the names of the containers that enforce them begin."""
+_MESH_WIDE = (MeshTrafficPermission, TrafficPermission, ServiceIntentions)
+"""The kinds whose policies reach beyond their namespace."""
 
 
 class _Identity(NamedTuple):
@@ -53,12 +64,15 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
         blocker = blocker or _of_other_mesh(inventory, others, server)
         if blocker is None and has_istio:
             blocker = _at_server(snapshot, request, server) or _at_proxy(snapshot, request)
+        what = "may make the mesh reject"
+        if blocker is None and (unread := _unread_kind(snapshot, server)):
+            blocker, what = server.object, f"is in a mesh, and {by_model(unread).plural} that were not read may reject"
         if blocker is not None:
             yield Break(
                 subject=blocker,
                 code=CauseCode.BLOCKED_BY_MESH_POLICY,
                 control="",
-                what=f"may make the mesh reject requests from {request.source} to {request.service.reference}",
+                what=f"{what} requests from {request.source} to {request.service.reference}",
                 certainty=Certainty.POSSIBLE,
             )
             return
@@ -77,12 +91,24 @@ def _aborting_routes(snapshot: Snapshot) -> dict[str, Object]:
     }
 
 
-def _other_policies(snapshot: Snapshot) -> list[tuple[Object, bool]]:
-    keyed = (((obj.api_version.partition("/")[0], obj.kind), obj) for obj in snapshot.other_objects)
-    return [(obj, _OTHER_POLICIES[key]) for key, obj in keyed if key in _OTHER_POLICIES]
+def _other_policies(snapshot: Snapshot) -> list[Object]:
+    return [policy for model in MESH_POLICIES for policy in snapshot.derive(inventory_of).snapshot.list_objects(model)]
 
 
-def _of_other_mesh(inventory: Inventory, policies: Sequence[tuple[Object, bool]], server: Component) -> Object | None:
+def _unread_kind(snapshot: Snapshot, server: Component) -> type[Object] | None:
+    """Return a kind of policy that the mesh of the server's pods enforces, and that was not read completely."""
+    known = snapshot.derive(inventory_of).snapshot
+    if AuthorizationPolicy in snapshot.unreadable and is_in_mesh(known, server):
+        return AuthorizationPolicy
+    for model, proxies in _PROXIES.items():
+        if model in snapshot.unreadable or (model in _MESH_WIDE and snapshot.unread_namespaces):
+            specs = (server.spec, *(pod.spec for pod in pods_of(known, server)))
+            if any(container.name.startswith(proxies) for spec in specs for container in spec.running_containers):
+                return model
+    return None
+
+
+def _of_other_mesh(inventory: Inventory, policies: Sequence[Object], server: Component) -> Object | None:
     """Return an object with which Linkerd, Kuma or Consul may restrict the clients of the server's pods."""
     namespace = inventory.snapshot.get_object(Namespace, "", server.namespace)
     if (own_default := (server.pod_metadata.annotations or {}).get(_LINKERD_DEFAULT)) is not None:
@@ -90,7 +116,9 @@ def _of_other_mesh(inventory: Inventory, policies: Sequence[tuple[Object, bool]]
             return server.object
     elif namespace is not None and namespace.annotations.get(_LINKERD_DEFAULT, "") not in _LINKERD_OPEN:
         return namespace
-    return next((policy for policy, is_wide in policies if is_wide or policy.namespace in ("", server.namespace)), None)
+    return next(
+        (p for p in policies if isinstance(p, _MESH_WIDE) or p.unplaced or p.namespace == server.namespace), None
+    )
 
 
 def _enforced_policies(snapshot: Snapshot) -> list[AuthorizationPolicy]:
