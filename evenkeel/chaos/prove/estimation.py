@@ -22,7 +22,7 @@ from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.usage import RecordedUsage
 from evenkeel.kube.snapshot.views.workloads import all_workloads
 from evenkeel.model.dependencies.graph import build_graph
-from evenkeel.model.dependencies.workload_digest import workload_digest
+from evenkeel.model.dependencies.workload_digest import digest_in, is_up_to_date
 from evenkeel.model.impact.matrix import estimate_matrix
 from evenkeel.model.simulation.builders.model import build_model
 from evenkeel.model.simulation.load import Load
@@ -94,9 +94,9 @@ def of_snapshot(
     loads = {owner.reference: owner.load for owner in owners if owner.load is not None}
     if scope.service:
         return Estimates(snapshot, matrix, application, loads)
-    digests = {workload.reference: workload_digest(workload.spec) for workload in all_workloads(snapshot)}
+    digests = {each.reference: digest_in(snapshot, each.namespace, each.spec) for each in all_workloads(snapshot)}
     recorded = {entry: Edge(entry.caller, entry.dependency, entry.strength, "") for entry in entries}
-    up_to_date = [entry for entry in entries if entry.workload_digest == digests.get(entry.caller)]
+    up_to_date = [entry for entry in entries if entry.caller in digests and is_up_to_date(entry, digests[entry.caller])]
     calls = find_calls(
         application.services,
         written=build_graph(as_written, replace(profile, measured_dependencies=())).edges,

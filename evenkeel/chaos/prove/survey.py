@@ -24,7 +24,7 @@ from evenkeel.kube.quantities import quantity
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views.eviction import NODE_FAILURE_TAINTS, eviction_delay_s
 from evenkeel.kube.snapshot.views.references import references
-from evenkeel.model.dependencies.workload_digest import workload_digest
+from evenkeel.model.dependencies.workload_digest import digest_in
 from evenkeel.model.impact.matrix import row_name
 from evenkeel.model.impact.outage_limit import ServiceNames
 from evenkeel.model.simulation.builders.backends import BATCH_KINDS
@@ -108,7 +108,7 @@ def _service(row: Row, backend: Backend) -> Service:
         replicas=len(ready),
         system=ServiceNames.of(backend).system,
         revision=_revision(backend),
-        digest=next((workload_digest(workload.spec) for workload in backend.workloads), ""),
+        digest=next((digest_in(each.snapshot, each.namespace, each.spec) for each in backend.workloads), ""),
         labels=next((workload.labels for workload in backend.workloads), {}),
         reads_secrets=any(
             reference.kind is Secret for workload in backend.workloads for reference in references(workload)
@@ -139,7 +139,7 @@ def _members(backend: Backend) -> dict[str, Member]:
     return {
         workload.reference: Member(
             frozenset(pod.spec.node_name for pod in workload.pods if pod.ready),
-            workload_digest(workload.spec),
+            digest_in(workload.snapshot, workload.namespace, workload.spec),
             workload.labels,
         )
         for workload in running

@@ -4,8 +4,8 @@ When sources disagree, the stronger dependency wins, because wrongly treating a 
 outage. A dependency that was measured as `hard` therefore overrides the user's declaration, but one that was measured
 as `soft` does not override a `hard` edge.
 
-A measurement expires when the calling workload changes. The call is still known to exist, so the dependency counts as
-inferred until it is measured again.
+A measurement expires when the calling workload or one of its ConfigMaps changes. The call is still known to exist, so
+the dependency counts as inferred until it is measured again.
 """
 
 from __future__ import annotations
@@ -20,9 +20,12 @@ from evenkeel.base.result.matrix import Strength
 from evenkeel.model.dependencies.declarations import Declaration
 from evenkeel.model.dependencies.detections import Gap
 from evenkeel.model.dependencies.inventory import Component, Inventory
-from evenkeel.model.dependencies.workload_digest import workload_digest
+from evenkeel.model.dependencies.workload_digest import digest_in, is_up_to_date
 
-EXPIRED = "measured dependencies have expired, because these callers changed or are redacted; measure them again"
+EXPIRED = (
+    "measured dependencies have expired, because these callers or their ConfigMaps changed, are missing or are "
+    "redacted; measure them again"
+)
 UNKNOWN_TARGET = "these Services were measured as hard dependencies, but were not found"
 BEHAVIORS = {
     Response.UNAFFECTED: "is unaffected",
@@ -55,7 +58,7 @@ def from_measurements(
         caller = inventory.by_reference.get(entry.caller)
         if caller is None or not entry.dependency.startswith("Service "):
             continue
-        is_current = entry.workload_digest == workload_digest(caller.spec)
+        is_current = is_up_to_date(entry, digest_in(inventory.snapshot, caller.namespace, caller.spec))
         is_proven_hard = is_current and entry.strength is Strength.HARD
         if not is_current:
             yield Gap(EXPIRED, entry.caller)
@@ -80,6 +83,6 @@ def _ends(inventory: Inventory, caller: Component, target: str) -> list[tuple[st
 
 def _evidence(entry: MeasuredDependency, *, is_current: bool) -> str:
     if not is_current:
-        return f"measured as {entry.strength} on {entry.date}, but {entry.caller} has changed since"
+        return f"measured as {entry.strength} on {entry.date}, but {entry.caller} may have changed since"
     recovery = ", and does not recover" if entry.recovers is Recovery.NO else ""
     return f"measured on {entry.date}: {entry.caller} {BEHAVIORS[entry.response]} without it{recovery}"

@@ -25,7 +25,7 @@ from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Result, Target, Verdict
 from evenkeel.kube.clusters.nodes.pod_filter import Destination
 from tests.chaos.checks.test_caller_behavior import PROBE, Caller, during, probed
-from tests.chaos.fake_api import PODS, FakeApi
+from tests.chaos.fake_api import PODS, TEMPLATE, FakeApi
 
 DB = "/api/v1/namespaces/data/services/db"
 EDGE = "reference/web=data/db"
@@ -92,6 +92,16 @@ def test_a_pod_that_is_terminating_after_a_rollout_is_waited_for_and_not_hit(
     monkeypatch.setattr("evenkeel.base.progress.report", lambda _: stopping["status"].update(phase="Succeeded"))
     edge = edge_resolution.resolve(run.context, run.context.edges[0], Impairment.BLOCK)
     assert len(edge.pods) == 3
+
+
+def test_the_digest_of_a_caller_follows_its_config_map(api, settings, monkeypatch):
+    monkeypatch.setitem(TEMPLATE["spec"]["containers"][0], "envFrom", [{"configMapRef": {"name": "settings"}}])
+    digests = []
+    for fallback in ("on", "off", "on"):
+        config_map = {"metadata": {"name": "settings"}, "data": {"fallback": fallback}}
+        api.objects["/api/v1/namespaces/reference/configmaps/settings"] = config_map
+        digests.append(selected(settings, EDGE).victim.edges[0].workload_digest)
+    assert digests[0] == digests[2] != digests[1]
 
 
 def test_a_caller_on_the_host_network_is_refused(api: FakeApi, settings: Settings) -> None:

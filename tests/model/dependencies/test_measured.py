@@ -15,16 +15,17 @@ from evenkeel.base.profile import ProfileError, measurements
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Impairment, Recovery, Response
 from evenkeel.model.dependencies.graph import DependencyGraph, build_graph
 from evenkeel.model.dependencies.inventory import Inventory
-from evenkeel.model.dependencies.workload_digest import workload_digest
-from tests.model.dependencies.objects import Manifest, deployment, service, snapshot
+from evenkeel.model.dependencies.workload_digest import digest_in
+from tests.model.dependencies.objects import Manifest, deployment, manifest, mounting, service, snapshot
 
 DATE = datetime.date(2026, 1, 31)
 WEB = deployment("web", {"DB_HOST": "db"})
 CHANGED_WEB = deployment("web", {"DB_HOST": "db"}, image="app:2")
 
 
-def digest(workload: Manifest) -> str:
-    return workload_digest(Inventory(snapshot(workload)).components[0].spec)
+def digest(*objects: Manifest, source: str = "live") -> str:
+    state = snapshot(*objects, source=source)
+    return digest_in(state, "shop", Inventory(state).components[0].spec)
 
 
 def outcome(response: Response, dependency: str = "Service shop/db", **fields: Any) -> DependencyOutcome:
@@ -147,3 +148,82 @@ def test_the_file_is_found_beside_the_profile_then_in_the_audited_and_the_workin
         assert measurements.locate("", Path("settings/evenkeel.yaml"), [Path("deploy")]).parent == directory
     with pytest.raises(ProfileError, match="no such file"):
         measurements.apply(profile.load("kubeadm"), "absent.yaml", "")
+
+
+def config_map(name="settings", **data):
+    return manifest("ConfigMap", name, data={"fallback": "on", **data})
+
+
+def strengths(response, recorded, *objects):
+    measured = outcome(response, workload_digest=recorded)
+    return [edge.strength for edge in graph(measured, *objects, service("db")).edges]
+
+
+FROM_SETTINGS = [{"configMapRef": {"name": "settings"}}]
+PROJECTED = {"volumes": [{"name": "config", "projected": {"sources": [{"configMap": {"name": "settings"}}]}}]}
+ONE_KEY = {"name": "FALLBACK", "valueFrom": {"configMapKeyRef": {"name": "settings", "key": "fallback"}}}
+READERS = {
+    "envFrom": deployment("web", envFrom=FROM_SETTINGS),
+    "key": deployment("web", env=[ONE_KEY]),
+    "volume": deployment("web", **mounting("settings")),
+    "projected": deployment("web", **mounting("settings") | {"pod": PROJECTED}),
+    "init": deployment("web", pod={"initContainers": [{"name": "init", "image": "init:1", "envFrom": FROM_SETTINGS}]}),
+}
+
+
+@pytest.mark.parametrize("web", READERS.values(), ids=READERS)
+@pytest.mark.parametrize(("response", "measured"), [(Response.UNAFFECTED, "soft"), (Response.FAILS, "hard")])
+def test_a_measurement_expires_when_a_config_map_of_the_caller_is_edited(web, response, measured):
+    recorded = digest(web, config_map())
+    assert recorded == digest(web, config_map(), source="manifests")
+    assert strengths(response, recorded, web, config_map(), config_map("other", fallback="off")) == [measured]
+    assert strengths(response, recorded, web, config_map(fallback="off")) == ["inferred"]
+
+
+def test_the_digest_leaves_out_passwords_unused_keys_and_the_order_of_keys():
+    def with_password(word):
+        file = f"db:\n  password: {word}\n  url: postgres://app:{word}@db/shop\n"
+        return digest(READERS["volume"], config_map(file=file, DB_PASSWORD=word))
+
+    assert with_password("hunter2") == with_password("swordfish")
+    assert digest(READERS["key"], config_map()) == digest(READERS["key"], config_map(unused="1"))
+    assert digest(READERS["volume"], config_map(a="1", b="2")) == digest(READERS["volume"], config_map(b="2", a="1"))
+
+
+def test_an_edit_at_the_end_of_a_long_file_changes_the_digest():
+    web, start = READERS["volume"], "password: x\n" + "key: value\n" * 10_000
+    assert digest(web, config_map(file=f"{start}retry: 1")) != digest(web, config_map(file=f"{start}retry: 0"))
+
+
+def test_a_measurement_expires_when_an_optional_config_map_appears():
+    web = deployment("web", **mounting("settings", optional=True))
+    assert strengths(Response.UNAFFECTED, digest(web), web) == ["soft"]
+    assert strengths(Response.UNAFFECTED, digest(web), web, config_map()) == ["inferred"]
+
+
+@pytest.mark.parametrize(
+    ("then", "now"),
+    [([config_map()], []), ([], [config_map()]), ([], []), ([config_map()], [config_map(fallback="hidden0123456789")])],
+    ids=["missing now", "missing then", "always missing", "redacted"],
+)
+def test_only_a_hard_measurement_holds_if_the_config_maps_can_not_be_compared(then, now):
+    web = READERS["volume"]
+    assert strengths(Response.UNAFFECTED, digest(web, *then), web, *now) == ["inferred"]
+    assert strengths(Response.FAILS, digest(web, *then), web, *now) == ["hard"]
+
+
+@pytest.mark.parametrize(
+    ("web", "strength", "expected"),
+    [(deployment("web"), "soft", "soft"), (READERS["volume"], "soft", "inferred"), (READERS["volume"], "hard", "hard")],
+)
+def test_a_file_of_an_earlier_release_opens_and_vouches_for_no_config_map(tmp_path, web, strength, expected):
+    path = tmp_path / measurements.FILE_NAME
+    response = "fails" if strength == "hard" else "degrades"
+    path.write_text(
+        "version: 1\ndependencies:\n- {caller: Deployment shop/web, dependency: Service shop/db,\n"
+        f"   response: {response}, strength: {strength},\n"
+        f"   recovers: 'yes', date: 2026-01-31, workload_digest: 77264faafbcf}}\n"
+    )
+    selected = measurements.add_to_profile(profile.load("kubeadm"), path)
+    [edge] = build_graph(snapshot(web, config_map(), service("db")), selected).edges
+    assert edge.strength == expected

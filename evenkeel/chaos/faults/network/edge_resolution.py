@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import ipaddress
 from contextlib import suppress
+from functools import partial
 
 from evenkeel.base import progress
 from evenkeel.base.result.dependency_outcomes import Impairment
@@ -18,8 +19,10 @@ from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.safety.blast_radius import SERVICE_NAME_LABEL
 from evenkeel.kube import unstructured
 from evenkeel.kube.clusters.nodes.pod_filter import Destination
+from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.networking import EndpointSlice, Service
-from evenkeel.kube.rest import resource_path
+from evenkeel.kube.rest import Rest, RestError, resource_path
+from evenkeel.kube.snapshot.snapshot import Unreadable
 from evenkeel.model.dependencies.workload_digest import workload_digest
 
 PROTOCOLS = ("tcp", "udp")
@@ -45,10 +48,18 @@ def resolve(context: ExperimentContext, edge: NamedEdge, impairment: Impairment)
         destinations = {
             Destination(address, edge.dependency.port, protocol) for address in addresses for protocol in PROTOCOLS
         }
-    digest = workload_digest(application.workload(context.rest, edge.caller).spec.template.spec)
+    spec = application.workload(context.rest, edge.caller).spec.template.spec
+    digest = workload_digest(spec, partial(_config_map, context.rest, edge.caller.namespace))
     return ResolvedEdge(
         edge.caller, edge.dependency, impairment, pods, tuple(sorted(destinations)), digest, edge.observed_with
     )
+
+
+def _config_map(rest: Rest, namespace: str, name: str) -> ConfigMap | None:
+    try:
+        return rest.find(resource_path("configmaps", namespace, name), ConfigMap)
+    except RestError as error:
+        raise Unreadable(str(error)) from error
 
 
 def _await_shutdowns(context: ExperimentContext, caller: application.Application) -> None:
