@@ -65,7 +65,7 @@ def _read_lines(root: Path, name: Path) -> list[str]:
         content = bounded_file.read_regular_file(root / name, MIB) if Repository(root).contains(root / name) else None
     except OSError:
         return []
-    return bounded_file.decode(content, "replace").replace("\r\n", "\n").split("\n") if content else []
+    return bounded_file.decode(content, "backslashreplace").replace("\r\n", "\n").split("\n") if content else []
 
 
 def _compare(file: Path, old: list[str], new: list[str]) -> Iterator[ChangedLine]:

@@ -499,7 +499,7 @@ class MeasuredDependency(Section, frozen=True):
     recovers: Recovery
     date: datetime.date
     workload_digest: Annotated[str, Meta(pattern=r"^[0-9a-f]{0,64}\Z")]
-    """The digest of the caller's images, commands and variables. The entry expires when it changes."""
+    """The digest of the caller's images, commands, variables and ConfigMaps. The entry expires when it changes."""
     probes: tuple[str, ...] = ()
     """The requests that were sent to the caller."""
 

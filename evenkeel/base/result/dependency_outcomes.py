@@ -57,7 +57,7 @@ class DependencyOutcome(Struct, kw_only=True, frozen=True):
     evidence: Annotated[str, Meta(description="what was observed; for `unknown`, what was missing")] = ""
     remedy: Annotated[str, Meta(description="what to do about a caller that hangs or does not recover")] = ""
     probes: Annotated[list[str], Meta(description="the requests to the caller", examples=[["GET /cart"]])] = []
-    workload_digest: Annotated[str, Meta(description="a digest of the caller's images, commands and variables")] = ""
+    workload_digest: Annotated[str, Meta(description="a digest of the caller's programs and their settings")] = ""
 
     @property
     def strength(self) -> Strength | None:

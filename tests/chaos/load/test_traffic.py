@@ -11,6 +11,7 @@ from pathlib import Path
 import psutil
 import pytest
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.chaos.load import traffic
 from evenkeel.chaos.load.seconds import sum_stats
 from evenkeel.chaos.load.traffic import LoadTraffic, RunningTraffic, TrafficError
@@ -116,6 +117,7 @@ def test_the_users_own_package_and_variables_do_not_apply(tmp_path: Path, monkey
 
 
 def test_locust_startup_error_is_reported() -> None:
+    free_text.choose(True, disposable=False)
     with pytest.raises(TrafficError, match=r"FileNotFoundError.*stairs"):
         RunningTraffic(_short_traffic("http://127.0.0.1:1", shape="stairs")).wait_started()
 

@@ -92,12 +92,13 @@ def test_an_unreachable_cluster_does_not_affect_the_others(kubeconfigs: Path, tm
 def test_a_run_and_a_fleet_include_the_teams_own_suite(how: str, kubeconfigs: Path, tmp_path: Path) -> None:
     (tmp_path / "own").mkdir()
     (tmp_path / "own" / "conftest.py").write_text("import pytest\nrule = pytest.fixture(name='rule')(lambda: 41)\n")
-    (tmp_path / "own" / "test_team.py").write_text("def test_team(rule):\n    raise ValueError(f'got {rule + 1}')\n")
+    test = "def test_team(rule):\n    raise type(f'Got{rule + 1}', (Exception,), {})\n"
+    (tmp_path / "own" / "test_team.py").write_text(test)
     options = [f"--kubeconfig={kubeconfigs / 'small.yaml'}", "--suites=own", "--run-dir=out"]
     program = [sys.executable, "-m", "evenkeel", *how.split(), *options]
     process = subprocess.run(program, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert process.returncode == 1, process.stdout + process.stderr
-    assert "got 42" in next((tmp_path / "out").rglob("run.json")).read_text()
+    assert "Got42" in next((tmp_path / "out").rglob("run.json")).read_text()
 
 
 def test_an_audit_that_exceeds_its_timeout_is_stopped(tmp_path: Path) -> None:

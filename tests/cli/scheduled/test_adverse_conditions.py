@@ -247,6 +247,6 @@ def test_run_after_a_killed_run_starts_clean(tmp_path: Path) -> None:
     assert json.loads((killed / "run.json").read_text())["state"] == "running", "whole, and it does not look finished"
     assert run("report", "show", killed, "--output=markdown").returncode == 0
 
-    assert run("audit", MANIFESTS, "--controls=APP-01", "--run-dir", next_one).returncode == 0
+    assert run("audit", MANIFESTS, "--controls=APP-01", "--run-dir", next_one).returncode == 5, "an operator is unread"
     assert (tmp_path / "latest").resolve() == next_one
     assert json.loads((next_one / "run.json").read_text())["state"] == "finished"

@@ -37,7 +37,7 @@ def deploy(server: ApiServer, namespace: str, name: str, replicas: int) -> None:
         {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": deployment},
         {"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": service},
     ]
-    owner = {"apiVersion": "apps/v1", "kind": "Deployment", "name": name, "uid": "1", "controller": True}
+    owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": name, "uid": "1", "controller": True}
     for number in range(replicas):
         pod = {**metadata, "name": f"{name}-{number}", "ownerReferences": [owner]}
         objects.append({"apiVersion": "v1", "kind": "Pod", "metadata": pod, "spec": {**spec, "nodeName": f"n{number}"}})

@@ -15,6 +15,7 @@ pytestmark = pytest.mark.integration
 MODULE = '''
 """Clusters of a cloud of our own."""
 from contextlib import contextmanager
+from types import SimpleNamespace
 
 import typer
 
@@ -28,7 +29,8 @@ def create(timings, keep, log):
     yield
 
 
-PROVIDER = Provider(description="our cloud", open=lambda kubeconfig, context: None, profile="managed", provision=create)
+CLUSTER = SimpleNamespace(disposable=False)
+PROVIDER = Provider(description="our cloud", open=lambda *_: CLUSTER, profile="managed", provision=create)
 
 app = typer.Typer(help="Manage our cloud.")
 
