@@ -28,7 +28,7 @@ READY = json.dumps({"status": {"phase": "Running", "conditions": [{"type": "Read
 def deploy(server: ApiServer, namespace: str, name: str, replicas: int) -> None:
     """Create a Service, a Deployment and its Ready pods, each on another node: no controller runs here."""
     labels = {"app": name}
-    metadata = {"name": name, "namespace": namespace, "labels": labels}
+    metadata = {"name": name, "namespace": namespace, "labels": labels, "annotations": {"evenkeel.dev/state": "none"}}
     spec = {"containers": [{"name": "main", "image": "web:1", "readinessProbe": {"tcpSocket": {"port": 80}}}]}
     template = {"metadata": {"labels": labels}, "spec": spec}
     deployment = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
@@ -37,9 +37,10 @@ def deploy(server: ApiServer, namespace: str, name: str, replicas: int) -> None:
         {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": deployment},
         {"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": service},
     ]
-    owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": name, "uid": "1", "controller": True}
+    owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": f"{name}-1", "uid": "1", "controller": True}
     for number in range(replicas):
         pod = {**metadata, "name": f"{name}-{number}", "ownerReferences": [owner]}
+        pod["labels"] = {**labels, "pod-template-hash": "1"}
         objects.append({"apiVersion": "v1", "kind": "Pod", "metadata": pod, "spec": {**spec, "nodeName": f"n{number}"}})
     server.apply(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
     for number in range(replicas):
