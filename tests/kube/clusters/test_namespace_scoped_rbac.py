@@ -38,6 +38,8 @@ def deploy(server: ApiServer, namespace: str, name: str, replicas: int) -> None:
         {"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": service},
     ]
     owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": f"{name}-1", "uid": "1", "controller": True}
+    revision = {**metadata, "name": owner["name"], "ownerReferences": [{**owner, "kind": "Deployment", "name": name}]}
+    objects.append({"apiVersion": "apps/v1", "kind": "ReplicaSet", "metadata": revision, "spec": deployment})
     for number in range(replicas):
         pod = {**metadata, "name": f"{name}-{number}", "ownerReferences": [owner]}
         pod["labels"] = {**labels, "pod-template-hash": "1"}
