@@ -22,7 +22,7 @@ from evenkeel.audit.proposals import (
 )
 from evenkeel.base.profile import Profile, baseline
 from evenkeel.base.profile.environments import DeclaredEnvironment
-from evenkeel.base.profile.tiers import BEST_EFFORT
+from evenkeel.base.profile.tiers import BEST_EFFORT, SINGLE_POD, SINGLE_POD_OUTAGE
 from evenkeel.base.wording import one_line
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads
@@ -172,8 +172,8 @@ def _flow_style(value: object) -> str:
 
 def _tier_lines(draft: Draft) -> Iterator[str]:
     if draft.single_pods:
-        yield "  single-pod:  # they may wait until Kubernetes has replaced their pod"
-        yield "    max_outage: 15m"
+        yield f"  {SINGLE_POD}:  # they may wait until Kubernetes has replaced their pod"
+        yield f"    max_outage: {SINGLE_POD_OUTAGE}"
         yield from _match_lines(draft.single_pods)
     yield f"  {BEST_EFFORT}:  # their outages are shown, but have no limit"
     yield from _match_lines(draft.best_effort)

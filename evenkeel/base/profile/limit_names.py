@@ -1,4 +1,4 @@
-"""Checks the names in a policy that Evenkeel itself defines: those of faults, load tests and their limits."""
+"""Checks the entries of a policy that are wrong for any input: unknown faults and limits, and tiers without effect."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from functools import cache
 from evenkeel.base.installation import content
 from evenkeel.base.profile.fields import Profile
 from evenkeel.base.profile.section import ProfileError
+from evenkeel.base.profile.tiers import why_without_effect
 from evenkeel.base.wording import did_you_mean, join_truncated, one_line
 
 _MAX_ERRORS = 10
@@ -50,7 +51,7 @@ _OF_LOAD_TESTS = {
 
 
 def check(profile: Profile) -> None:
-    """Raise `ProfileError` if the policy names a fault, a load test or a limit that does not exist."""
+    """Raise `ProfileError` if a fault, load test or limit of the policy does not exist, or a tier limits nothing."""
     if errors := [f"{profile.source.place(key)}: {message}" for key, message in _errors(profile)]:
         raise ProfileError(one_line(join_truncated(errors, _MAX_ERRORS, "; ")))
 
@@ -73,6 +74,9 @@ def fault_ids() -> Mapping[str, str]:
 def _errors(profile: Profile) -> Iterator[tuple[str, str]]:
     """Yield the key and the message of each error. Only what the policy's file has is checked."""
     written = profile.source.lines
+    for tier in profile.tiers if "tiers" in written else ():
+        if problem := why_without_effect(profile.tiers, tier):
+            yield f"tiers.{tier}", f"the tier {tier!r} {problem}, or remove it"
     for test, limits in profile.budgets.items() if "budgets" in written else ():
         if problem := _unknown_fault(test, _OF_LOAD_TESTS):
             yield f"budgets.{test}", f"budgets: {problem}"

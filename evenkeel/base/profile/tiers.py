@@ -15,6 +15,8 @@ from evenkeel.base.timing import durations
 from evenkeel.base.wording import did_you_mean
 
 BEST_EFFORT = "best-effort"
+SINGLE_POD = "single-pod"
+SINGLE_POD_OUTAGE = "15m"
 
 Duration = Annotated[float, Meta(ge=0)] | Annotated[str, Meta(pattern=durations.PATTERN)]
 ScenarioLabel = Annotated[str, Meta(extra_json_schema={"enum": [scenario.label for scenario in Scenario]})]
@@ -72,12 +74,25 @@ class Tier(Section, frozen=True):
 
 _BUILT_IN = {"critical": Tier(max_outage=0), BEST_EFFORT: Tier(survive=())}
 BUILT_IN_NAMES = (STANDARD_TIER, *_BUILT_IN)
+_EMPTY_PROPOSALS = {BEST_EFFORT: Tier(), SINGLE_POD: Tier(max_outage=SINGLE_POD_OUTAGE)}
+"""The tiers that `init` writes without members, for the user to fill. They only relax limits."""
 
 
 def resolve(tiers: Mapping[str, Tier], name: str) -> Tier:
     """Return the tier `name` with all its defaults filled in."""
     own = tiers.get(name, Tier()).with_defaults(_BUILT_IN.get(name, Tier()))
     return own.with_defaults(tiers.get(STANDARD_TIER, Tier()))
+
+
+def why_without_effect(tiers: Mapping[str, Tier], name: str) -> str:
+    """Return why the tier `name` limits nothing, whatever the input has, or an empty string."""
+    own = tiers[name].with_defaults(_BUILT_IN.get(name, Tier()))
+    if name != STANDARD_TIER and not own.match:
+        return "" if _EMPTY_PROPOSALS.get(name) == tiers[name] else "matches nothing; list its services under `match`"
+    heirs = [key for key, tier in tiers.items() if name == STANDARD_TIER and tier.match and tier.max_outage is None]
+    if own.max_outage is not None and not any(resolve(tiers, key).has_objective for key in (name, *heirs)):
+        return "has a max_outage, but no scenario in which it applies; list some under `survive`"
+    return ""
 
 
 def selects(pattern: str, name: str) -> bool:

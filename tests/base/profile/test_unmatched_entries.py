@@ -130,3 +130,33 @@ def test_a_node_pool_is_wrong_unless_it_may_be_scaled_to_zero(load, pools, error
     profile = load(f"node_pools: {pools}")
     scope = selectors.PolicyScope.of(profile, {"": snapshot(*CLUSTER, live=True)})
     assert sum(selector.is_conclusive for selector in selectors.unmatched_selectors(profile, scope)) == errors
+
+
+@pytest.mark.parametrize(
+    "tiers",
+    [
+        "critical: {max_outage: 0s}",
+        "critical: {match: []}",
+        "gold: {survive: [zone]}",
+        "single-pod: {match: [], max_outage: 0s}",
+        "standard: {max_outage: 0s, survive: []}",
+        "best-effort: {match: [shop/web], max_outage: 0s}",
+        "standard: {survive: []}, critical: {match: [shop/web]}",
+    ],
+)
+def test_a_tier_without_members_or_scenarios_is_refused(tmp_path, tiers):
+    result = audit(tmp_path, {"web.yaml": ROBUST, "evenkeel.yaml": f"tiers: {{{tiers}}}"})
+    assert (result.exit_code, "evenkeel.yaml:1: the tier" in result.output) == (4, True)
+
+
+@pytest.mark.parametrize(
+    "tiers",
+    [
+        "best-effort: {match: []}, single-pod: {max_outage: 15m, match: []}",
+        "standard: {max_outage: 5s}, best-effort: {match: [shop/web]}",
+        "standard: {max_outage: 5s, survive: []}, gold: {match: [shop/web], survive: [pod]}",
+        "standard: {survive: []}",
+    ],
+)
+def test_what_init_writes_and_what_another_tier_inherits_is_accepted(load, tiers):
+    assert load(f"tiers: {{{tiers}}}").tiers
