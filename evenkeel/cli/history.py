@@ -1,6 +1,6 @@
 """The command `evenkeel report history`.
 
-Exit codes: 1 the `--fail-on` condition is met, 4 invalid input, 5 the run that `--fail-on` judges did not finish.
+Exit codes: 1 the `--fail-on` condition is met, 4 invalid input, 5 the run that `--fail-on` judges has no verdict.
 """
 
 from __future__ import annotations
@@ -89,3 +89,6 @@ def history(
         raise typer.Exit(EXIT_FAILED)
     if fail_on and cluster_history.last_run.state is not State.FINISHED:
         exit_with_error(f"--fail-on {fail_on}: the last run did not finish; repeat it", EXIT_NOTHING_EVALUATED)
+    if fail_on and (code := cluster_history.last_run.summary.exit_code) not in (None, 0, EXIT_FAILED):
+        message = f"the last run was inconclusive (exit code {code}); its report says why"
+        exit_with_error(f"--fail-on {fail_on}: {message}", EXIT_NOTHING_EVALUATED)

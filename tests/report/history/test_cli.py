@@ -9,9 +9,11 @@ import pytest
 from typer.testing import CliRunner
 
 from evenkeel.base.result.model import Verdict
+from evenkeel.cli.audit import app as audit_app
 from evenkeel.cli.report import app
 from tests.report.conftest import HOSTILE
 from tests.report.history.synthetic_runs import nightly_run, replica_control, write_runs
+from tests.sources.test_gating import TUTORIAL
 
 RUNNER = CliRunner()
 FAILING = replica_control(Verdict.FAIL, "Deployment shop/cart")
@@ -24,6 +26,15 @@ def test_fail_on_new_exits_with_1_and_lists_the_new_finding(tmp_path: Path) -> N
     assert result.exit_code == 1
     assert "Since the previous run: 1 new" in result.stdout
     assert "APP-01 Deployment shop/cart spec.replicas" in result.stderr
+
+
+@pytest.mark.parametrize("gate", ["any", "new", "regression"])
+def test_a_gate_does_not_pass_a_run_that_evaluated_nothing(tmp_path: Path, gate: str) -> None:
+    runs = tmp_path / "runs"
+    result = RUNNER.invoke(audit_app, [str(TUTORIAL / "web.yaml"), "--controls=APP-12", f"--run-dir={runs / 'last'}"])
+    assert result.exit_code == 5
+    assert RUNNER.invoke(app, ["history", str(runs), "--fail-on", gate]).exit_code == 5
+    assert RUNNER.invoke(app, ["history", str(runs)]).exit_code == 0
 
 
 def test_fail_on_new_ignores_existing_findings(tmp_path: Path) -> None:
