@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -34,6 +35,12 @@ _TEMPLATE_POSITION = re.compile(r"[\w./-]{1,200}/templates/[\w./-]{1,200}(?::\d+
 _BEFORE_CAUSE = re.compile(r"(?:execution error at \(\S+\)|error calling \w+|>):\s")
 _MISSING_VALUE = re.compile(r"<\$?\.Values\.([\w.]{1,100}\w)>:\s+nil pointer")
 _CONTENT = re.compile(r"^(?!---\s*$)[ \t]*[^\s#]", re.MULTILINE)
+_FIRST_RELEASE = re.compile(rb'[."](?:IsInstall|Revision)\b')
+_LATER_REVISION = "907"
+_SET_REVISION = {
+    f"chart/templates/{'z/' * 32}revision.yaml": b'{{ $_ := set .Release "Revision" %b }}' % _LATER_REVISION.encode()
+}
+"""`helm template` always renders revision 1. It starts with the deepest template, and all share one `.Release`."""
 _DEFINITION_KIND = re.compile(r"^kind: CustomResourceDefinition\s*$", re.MULTILINE)
 _OTHER_TOP_LEVEL_LINE = re.compile(
     r"^(?!(apiVersion|metadata|spec|status):|kind: CustomRes|---\s*$)[^\s#]"
@@ -180,18 +187,22 @@ def _is_install_only(document: Document, upgraded: Collection[str] | None) -> bo
 
 def _upgraded(release: Release, chart: subcharts.AssembledChart) -> set[str]:
     """Return the references of the objects that `helm upgrade` renders. Those in `crds/` are not among them."""
-    try:
-        output = _run(release, chart, include_crds=False, is_upgrade=True)
-    except SourceError:  # many charts demand the existing passwords in an upgrade
+    later = replace(chart, files=chart.files | _SET_REVISION)
+    for attempt, is_upgrade in ((later, True), (later, False), (chart, True)):
+        with suppress(SourceError):  # many charts demand the existing passwords in an upgrade
+            output = _run(release, attempt, include_crds=False, is_upgrade=is_upgrade)
+            break
+    else:
         output = _run(release, chart, include_crds=False)
-    return {Document(manifest, Location(release.chart)).reference for _, manifest, _ in _parse(output)}
+    references = {Document(manifest, Location(release.chart)).reference for _, manifest, _ in _parse(output)}
+    return references | {name.replace(_LATER_REVISION, "1") for name in references}  # such as a Job per revision
 
 
 def _asks_for_operation(chart: subcharts.AssembledChart) -> bool:
     """Return whether a template may render other objects in an upgrade than in an installation."""
     # The helpers of common library charts use `IsUpgrade` only to check passwords.
     templates = (text for name, text in chart.files.items() if name.lower().endswith(FILE_SUFFIXES))
-    return any(b".IsInstall" in text for text in chart.files.values()) or any(b".IsUpgrade" in t for t in templates)
+    return any(map(_FIRST_RELEASE.search, chart.files.values())) or any(b".IsUpgrade" in text for text in templates)
 
 
 def _has_other_objects_in_crds(chart: subcharts.AssembledChart) -> bool:

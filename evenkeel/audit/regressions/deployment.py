@@ -46,7 +46,7 @@ def _not_upgraded(old: Environment, new: Environment, edits: ObjectEdits) -> Ite
         if name in released and document.is_hook:
             yield _failure(after[name], "becomes a hook, so `helm upgrade` deletes it", "remove the hook annotation")
         elif document.is_install_only and document.release in existing_releases and _is_evaluated(document):
-            remedy = "make it an ordinary template: outside crds/, no hook, and not only for `.Release.IsInstall`"
+            remedy = "make it an ordinary template: outside crds/, no hook, and not only for the first revision"
             if name in released:
                 yield _failure(after[name], "is now only installed, so `helm upgrade` deletes it", remedy)
             elif edits.is_edited(name):

@@ -36,6 +36,9 @@ def scaler(hook=""):
         ("templates", scaler("post-install"), True),
         ("templates", scaler("test"), True),
         ("templates", "{{ if .Release.IsInstall }}\n" + scaler() + "{{ end }}", True),
+        ("templates", "{{ if eq .Release.Revision 1 }}\n" + scaler() + "{{ end }}", True),
+        ("templates", "{{ $n := .Release.Revision }}{{ if lt $n 2 }}\n" + scaler() + "{{ end }}", True),
+        ("templates", scaler().replace("{name: checkout,", "{name: 'checkout-{{ .Release.Revision }}',"), False),
     ],
 )
 def test_only_an_autoscaler_that_an_upgrade_applies_replaces_the_replica_count(file, text, fails):
