@@ -14,6 +14,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
 
+from evenkeel.base.inputs import bounded_file
 from evenkeel.base.result.coverage import GENERATED_KINDS, CoverageGap
 from evenkeel.kube.kubernetes_yaml import split_documents
 from evenkeel.sources import plain, redaction, sandbox, unresolved
@@ -230,10 +231,20 @@ class _Directory:
         except OSError as error:
             raise SourceError(f"{self._label(entry)} could not be read: {error.strerror}; check the path") from error
 
+    def _read_yaml(self, entry: str) -> tuple[Location, bytes]:
+        """Read like `_read`, but refuse a file of which Kustomize would silently drop documents."""
+        location, content = self._read(entry)
+        if not (encoding := bounded_file.encoding_of(content)).startswith("utf-8"):
+            pieces = split_documents(bounded_file.decode(content, "replace").replace("\r\n", "\n"))
+            if sum(bool(_FIRST_CONTENT.search(piece)) for piece, _ in pieces) > 1:
+                problem = f"is in {encoding.upper()}, so Kustomize reads only its first document"
+                raise SourceError(f"{self._label(entry)} {problem}; save it as UTF-8")
+        return location, content
+
     def _add_patch(self, entry: str) -> str:
         if kustomization.is_inline(entry):
             return self._add(entry.encode(), self._origin(self.source.location_of()))
-        location, content = self._read(entry)
+        location, content = self._read_yaml(entry)
         return self._add(content, self._origin(location))
 
     def _add_generator_data(self, entry: str) -> str | None:
@@ -250,7 +261,7 @@ class _Directory:
         scope, path = self._locate(entry)
         if os.path.isdir(path):
             return [_Directory(self.tree, kustomization.read(scope.repository, path), scope).stage([])]
-        _, content = self._read(entry)
+        _, content = self._read_yaml(entry)
         if unresolved.is_encrypted_file(content):
             raise SourceError("a resource of a kustomization is encrypted; decrypt it first")
         text = content.decode("utf-8-sig", errors="surrogateescape").replace("\r\n", "\n")
