@@ -52,6 +52,7 @@ def caller(**pod):
 
 
 MESHED = namespace(labels={"istio-injection": "enabled"})
+STRICT = shop_object("PeerAuthentication", "all", ISTIO, spec={"mtls": {"mode": "STRICT"}})
 OF_WEB = {"selector": {"matchLabels": {"app": "web"}}}
 
 
@@ -103,9 +104,44 @@ def test_a_caller_that_may_be_rejected_is_unknown(policy, expected):
 
 @pytest.mark.parametrize(("inject", "expected"), [("true", "up"), ("false", "?")])
 def test_a_caller_outside_the_mesh_may_not_reach_pods_that_demand_mutual_tls(inject, expected):
-    strict = shop_object("PeerAuthentication", "all", ISTIO, spec={"mtls": {"mode": "STRICT"}})
     front = caller(annotations={"sidecar.istio.io/inject": inject})
-    assert status(row(*web(), *front, MESHED, strict, name="front")) == expected
+    assert status(row(*web(), *front, MESHED, STRICT, name="front")) == expected
+
+
+PLAIN = {"tls": {"mode": "DISABLE"}}
+
+
+def destination(host="web", **spec):
+    return shop_object("DestinationRule", "web", "networking.istio.io/v1", spec={"host": host, **spec})
+
+
+def egress(host, mode="REGISTRY_ONLY", of="", **listener):
+    spec = {"outboundTrafficPolicy": {"mode": mode}, "egress": [{"hosts": [host], **listener}]}
+    spec |= {"workloadSelector": {"labels": {"app": of}}} if of else {}
+    return shop_object("Sidecar", of or "default", "networking.istio.io/v1", spec=spec)
+
+
+@pytest.mark.parametrize(
+    ("settings", "expected"),
+    [
+        ([STRICT, destination(trafficPolicy=PLAIN)], "?"),
+        ([STRICT, destination("*.local", trafficPolicy={"portLevelSettings": [PLAIN]})], "?"),
+        ([STRICT, destination(subsets=[{"name": "v1", "trafficPolicy": {"tls": {"mode": "SIMPLE"}}}])], "?"),
+        ([STRICT, destination(trafficPolicy={"tls": {"mode": "ISTIO_MUTUAL"}})], "up"),
+        ([STRICT, destination("*.example.com", trafficPolicy=PLAIN)], "up"),
+        ([destination(trafficPolicy=PLAIN)], "up"),
+        ([egress("istio-system/*")], "?"),
+        ([within("istio-system", egress("istio-system/*"))], "?"),
+        ([egress("./*", port={"number": 1})], "?"),
+        ([STRICT, egress("istio-system/*", "ALLOW_ANY")], "?"),
+        ([egress("istio-system/*", "ALLOW_ANY")], "up"),
+        ([egress("./*")], "up"),
+        ([egress("~/*"), egress("*/web.shop.svc.cluster.local", of="front")], "up"),
+        ([egress("~/*", of="other")], "up"),
+    ],
+)
+def test_a_caller_whose_own_proxy_may_not_reach_its_dependency_is_unknown(settings, expected):
+    assert status(row(*web(), *caller(), MESHED, *settings, name="front")) == expected
 
 
 @pytest.mark.parametrize(("target", "expected"), [("edge", "?"), ("other", "up")])

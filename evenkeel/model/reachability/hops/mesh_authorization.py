@@ -1,4 +1,4 @@
-"""Doubts each request that the authorization policies or injected faults of a service mesh may reject.
+"""Doubts each request that the policies, client settings or injected faults of a service mesh may reject.
 
 A `Break` is a problem that makes requests fail even without a disruption. Those of this hop are never certain.
 
@@ -28,6 +28,7 @@ from evenkeel.kube.objects.meshes import (
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.unstructured import mapping, text, texts
 from evenkeel.model.dependencies.inventory import Component, Inventory, inventory_of
+from evenkeel.model.reachability.hops.mesh_clients import blocking_setting
 from evenkeel.model.reachability.hops.mutual_tls import is_in_mesh, may_be_in_mesh, root_namespaces
 from evenkeel.model.reachability.peers import Match, pods_of
 from evenkeel.model.reachability.request import Break, Certainty, Origin, Request
@@ -61,7 +62,7 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
     has_istio = bool(snapshot.derive(_enforced_policies))
     for server in (component for component in inventory.behind(request.service) if component.serves):
         blocker = snapshot.derive(_aborting_routes).get(request.service.reference)
-        blocker = blocker or _of_other_mesh(inventory, others, server)
+        blocker = blocker or _of_other_mesh(inventory, others, server) or blocking_setting(inventory, request, server)
         if blocker is None and has_istio:
             blocker = _at_server(snapshot, request, server) or _at_proxy(snapshot, request)
         what = "may make the mesh reject"

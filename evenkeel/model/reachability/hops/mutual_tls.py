@@ -61,7 +61,7 @@ def check_request(snapshot: Snapshot, request: Request) -> list[Break]:
         )
         for server in servers
         for port in request.ports
-        if (policy := _strict_policy(inventory, server, port))
+        if (policy := strict_policy(inventory, server, port))
     ]
 
 
@@ -128,7 +128,7 @@ def is_in_mesh(snapshot: Snapshot, component: Component) -> bool:
     return is_ambient(snapshot, component) or (is_injected and not component.spec.host_network)
 
 
-def _strict_policy(inventory: Inventory, server: Component, port: ServicePort) -> PeerAuthentication | None:
+def strict_policy(inventory: Inventory, server: Component, port: ServicePort) -> PeerAuthentication | None:
     """Return the PeerAuthentication that requires mutual TLS on the server's port, or None.
 
     The most specific setting that is not UNSET decides, in this order: port, workload, namespace and mesh.
