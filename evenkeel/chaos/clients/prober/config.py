@@ -49,7 +49,7 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     service: str = ""  # NAMESPACE/NAME of the Service that leads there, if known
     probe: str = ""  # what is sent, for reports: "GET /healthz (readiness path)"
     functional: bool = False  # a real request that the user defined, as opposed to a check of reachability
-    # It has credentials or a text to expect, so a login page would not pass for its response.
+    # It has a text to expect, so a login page would not pass for its response. `public` keeps this, unlike `expect`.
     rules_out_login: bool = False
     outside: bool = False  # it is sent from this machine, and not from a probe pod
     from_profile: bool = False  # the policy defines it, so it must be sent, and its request may hold secrets

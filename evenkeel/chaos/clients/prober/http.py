@@ -26,14 +26,20 @@ CACHE_HIT_HEADER_PATTERN = re.compile(
 A positive `Age` is defined by RFC 9111 (proxies also send `Age: 0` with what they have just fetched), and
 `Cache-Status: …; hit` by RFC 9211. The other headers are older conventions.
 """
-_JSON_START = re.compile(rb"[^!-~]*[{\[]")  # after white space or a byte order mark
+_OPAQUE_HEADER = re.compile(rb"\r\n(?:refresh:|content-encoding:(?![ \t]*identity(?:\r|$)))")
+_JSON_START = re.compile(rb"[^!-~\x00-\x08]*[{\[]")  # after white space or a byte order mark
+_MARKUP_OR_BINARY = re.compile(rb"[<\x00-\x08]")
 
 
-def content_of(body: bytes) -> Content:
+def content_of(headers: bytes, body: bytes) -> Content:
     """Return the kind of a body. Content-Type is no help, because many frameworks call any text HTML."""
+    if _OPAQUE_HEADER.search(headers):
+        return Content.OPAQUE
     if _JSON_START.match(body):
         return Content.JSON
-    return Content.MARKUP if b"<" in body else Content.TEXT
+    if found := _MARKUP_OR_BINARY.search(body):
+        return Content.MARKUP if found[0] == b"<" else Content.OPAQUE
+    return Content.TEXT
 
 
 def basic_auth(user: str, password: str) -> str:
@@ -118,13 +124,13 @@ class HttpConnection(Connection):
         if parser.our_state is parser.their_state is h11.DONE and not parser.trailing_data[0]:
             parser.start_next_cycle()
             self._reusable = True
-        lines = b"".join(b"\r\n%s: %s" % header for header in response.headers.raw_items())
+        lines = b"".join(b"\r\n%s: %s" % header for header in response.headers.raw_items()).lower()
         body, retry_after = bytes(content), dict(response.headers).get(b"retry-after", b"")
         return Response(
             response.status_code,
             body,
-            cached=CACHE_HIT_HEADER_PATTERN.search(lines.lower()) is not None,
-            content=content_of(body),
+            cached=CACHE_HIT_HEADER_PATTERN.search(lines) is not None,
+            content=content_of(lines, body),
             retry_after_s=float(retry_after) if retry_after.isdigit() else 0.0,
         )
 

@@ -62,6 +62,7 @@ class Content(IntEnum):
     JSON = 1
     MARKUP = 2
     CACHED = 3  # whatever a cache had stored
+    OPAQUE = 4  # compressed or binary, or a `Refresh` header replaces it
 
 
 ERRORS = {

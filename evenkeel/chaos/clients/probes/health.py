@@ -10,7 +10,6 @@ from urllib.parse import quote, unquote
 import msgspec
 
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.http import custom_headers
 from evenkeel.kube.objects.pod import PodTemplate, Probe
 
 CONVENTIONAL_PATHS = ("/healthz", "/livez", "/readyz", "/health")
@@ -68,15 +67,9 @@ def classify_target(target: Target, template: PodTemplate, *, by_user: bool) -> 
         functional = not role
     elif target.protocol == "tcp":
         functional = bool(target.body and target.expect)
-    rules_out_login = target.rules_out_login or bool(target.expect) or (by_user and _has_credentials(target))
     return msgspec.structs.replace(
-        target, probe=probe, functional=by_user and functional, rules_out_login=rules_out_login
+        target, probe=probe, functional=by_user and functional, rules_out_login=bool(target.expect)
     )
-
-
-def _has_credentials(target: Target) -> bool:
-    names = {name.lower() for name in custom_headers(target)}
-    return bool(names & {"authorization", "cookie"} or target.tls.cert_file)
 
 
 def _role(path: str, template: PodTemplate) -> str:

@@ -58,12 +58,12 @@ class Sent(NamedTuple):
     def may_be_login(self) -> bool:
         """Whether a successful response could be what a stranger gets instead of the application's work.
 
-        That is any markup, such as a form or the shell of a single-page application. JSON is too, unless the user has
-        chosen the request. Only credentials or an expected text rule this out.
+        That is any markup, such as a form or the shell of a single-page application, and any body that can't be read.
+        JSON is too, unless the user has chosen the request. Only an expected text rules this out: credentials expire.
         """
         if self.target.rules_out_login or not self.target.is_real:
             return False
-        doubted = (Content.MARKUP,) if self.target.functional else (Content.MARKUP, Content.JSON)
+        doubted = (Content.MARKUP, Content.OPAQUE, *(() if self.target.functional else (Content.JSON,)))
         return any(sample.status == HTTPStatus.OK and sample.content in doubted for sample in self._successes)
 
     @property
@@ -124,7 +124,7 @@ def _doubt(request: Sent) -> str:
     """Return the end of a sentence that says why the responses prove nothing, and what to do. It may be empty."""
     if request.may_be_login:
         is_option = request.target.outside and not request.target.from_profile
-        remedy = "pass --app-expect" if is_option else "give it `expect_text` or credentials"
+        remedy = "pass --app-expect" if is_option else "give it `expect_text`"
         return f", which could be a login page ({remedy})"
     if request.is_cached:
         return ", from a cache (choose a request that is not cached)"

@@ -189,7 +189,7 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
             statuses = [call.status // 100 * 100 for call in calls]  # status classes, such as 200 for 204
             timeout_s = min(HANG_S, max(guess.timeout_s, 4 * max(call.duration_s for call in calls)))
             page = replace(guess, good_status=(min(statuses), max(statuses) + 99), timeout_s=timeout_s)
-            may_store_sessions = any(call.content is Content.MARKUP for call in calls)  # as a login page does
+            may_store_sessions = any(call.content in (Content.MARKUP, Content.OPAQUE) for call in calls)  # a login page
             working.append(at_half_rate(page) if may_store_sessions else page)
         else:
             rejected.append(Sent(guess, [call for call in calls if not call.ok]))

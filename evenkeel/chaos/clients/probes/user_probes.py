@@ -199,7 +199,6 @@ def as_target(probe: Probe, name: str = "", backend: str = "", service: str = ""
         interval_s=1 / probe.rate,
         timeout_s=probe.timeout_s,
         from_profile=True,
-        rules_out_login=any(isinstance(value, Secret) for value in probe.headers.values()),
         example={key: value for key, value in example.items() if value and is_plain},
     )
 

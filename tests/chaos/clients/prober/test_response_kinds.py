@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gzip
 import subprocess
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -115,13 +116,18 @@ def test_only_a_response_that_cannot_be_a_login_page_tests_a_service(probe, targ
         "chosen JSON": (TESTED, json, {"by_user": True}),
         "chosen page": (REACHABLE, response(FORM), {"by_user": True, "headers": {"Host": "shop"}}),
         "expected text": (TESTED, response(b"<h1>Orders</h1>"), {"by_user": True, "expect": "Orders"}),
-        "credentials": (TESTED, response(b"<h1>Orders</h1>"), {"by_user": True, "headers": {"Cookie": "session=1"}}),
+        "expired session": (REACHABLE, response(FORM), {"by_user": True, "headers": {"Cookie": "session=1"}}),
+        "compressed": (REACHABLE, response(b"[x", header=b"Content-Encoding: br"), {"by_user": True}),
+        "binary": (REACHABLE, response(gzip.compress(b"Sign in", mtime=0)), {"by_user": True}),
+        "not compressed": (TESTED, response(b"v1", header=b"Content-Encoding: Identity"), {}),
+        "refresh": (REACHABLE, response(header=b"Refresh: 0; url=/sso"), {"by_user": True}),
+        "refreshed page": (TESTED, response(b"<h1>Orders</h1>", header=b"Refresh: 60"), {"expect": "Orders"}),
         "fresh": (TESTED, response(b"v1", header=b"Age: 0\r\nX-Cache: MISS from whitehall"), {}),
         "forwarded": (TESTED, response(b"v1", header=b"Cache-Status: hit-cache; hit=?0; fwd=stale"), {}),
     }
     targets = [target(name, answer, **fields) for name, (_, answer, fields) in requests.items()]
     samples = probe(targets, 1)
-    results = {sent.name: served.judge("web", [served.Sent(sent, samples[sent.name])]) for sent in targets}
+    results = {sent.name: served.judge("web", [served.Sent(sent.public, samples[sent.name])]) for sent in targets}
     assert {name: result.evidence for name, result in results.items()} == {
         name: evidence for name, (evidence, _, _) in requests.items()
     }

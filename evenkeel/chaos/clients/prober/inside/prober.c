@@ -52,7 +52,7 @@
 
 enum { OK = 0, REFUSED = 1, RESET = 2, TIMEOUT = 3, UNREACHABLE = 4, NAME = 5, STATUS = 7, PROTOCOL = 8, CLOSED = 9,
        CONTENT = 11, TOO_LARGE = 12, NOT_SERVING = 13, THROTTLED = 249, UNSEEN = 252, SKIPPED = 254, PENDING = -1 };
-enum content { TEXT, JSON, MARKUP, CACHED };
+enum content { TEXT, JSON, MARKUP, CACHED, OPAQUE };
 enum { FIRST_PAUSE_US = 1000000, MAX_PAUSE_US = 32000000, CALM_US = 60000000, MAX_RETRY_AFTER_S = 3600 };
 enum { MIN_INTERVAL_US = 100000, MAX_TIMEOUT_US = 10000000, START_DELAY_US = 50000 };
 enum { MAX_TARGETS = 64, MAX_PROBES = MAX_TARGETS * (MAX_TIMEOUT_US / MIN_INTERVAL_US + 2) };
@@ -504,6 +504,8 @@ static void classify_content(struct probe *probe, const char *data, size_t size)
 	for (const char *end = data + size; data < end && probe->content == TEXT; data++) {
 		if (*data == '<')
 			probe->content = MARKUP;
+		else if ((unsigned char)*data < '\t')
+			probe->content = OPAQUE;
 		else if (!probe->has_text && (*data == '{' || *data == '['))
 			probe->content = JSON;
 		probe->has_text |= *data > ' ' && *data < 127;
@@ -621,6 +623,15 @@ static int is_cache_hit(const char *text)
 	return 0;
 }
 
+/* Returns whether a header hides or replaces the body, like _OPAQUE_HEADER in ../http.py. */
+static int is_opaque(char *text)
+{
+	if (strncasecmp(text, "content-encoding:", 17))
+		return !strncasecmp(text, "refresh:", 8);
+	text += 17;
+	return strcasecmp(next_field(&text, ""), "identity") != 0;
+}
+
 static int http_line(struct probe *probe, char *text)
 {
 	int minor_version;
@@ -646,6 +657,8 @@ static int http_line(struct probe *probe, char *text)
 			probe->retry_after_s = parse_number(text + 12, 10);
 		if (is_cache_hit(text))
 			probe->content = CACHED;
+		if (probe->content == TEXT && is_opaque(text))
+			probe->content = OPAQUE;
 		if (!strncasecmp(text, "connection:", 11))
 			read_connection_header(probe, text + 11);
 		/* A line that fills the buffer may have lost its end. */
