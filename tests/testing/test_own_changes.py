@@ -616,6 +616,32 @@ def test_no_consent_permits_a_patch_that_deletes_volumes(
     assert shop.read(path)["metadata"]["generation"] == 1
 
 
+@pytest.mark.parametrize(
+    ("name", "patch", "reason"),
+    [
+        ("configmap/data", {"immutable": True}, "immutable can't be patched back"),
+        ("pvc/data", {"spec": {"resources": {"requests": {"storage": "2Gi"}}}}, "can't shrink again"),
+        ("service/data", {"spec": {"type": "ClusterIP"}}, "spec.type may release"),
+        ("sts/data", {"spec": {"replicas": 2}}, "second writer of claim data"),
+    ],
+)
+def test_no_consent_permits_a_patch_that_does_lasting_damage(shop, accepting, name, patch, reason):
+    shop.create("configmaps", "data")
+    claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+    classes = "/apis/storage.k8s.io/v1/storageclasses"
+    shop.rest.post(classes, {"metadata": {"name": shop.namespace}, "provisioner": "none", "allowVolumeExpansion": True})
+    path = shop.create("persistentvolumeclaims", "data", spec=claim | {"storageClassName": shop.namespace})
+    shop.rest.merge(f"{path}/status", {"status": {"phase": "Bound"}})
+    shop.create("services", "data", spec={"type": "NodePort", "ports": [{"port": 80}]})
+    spec = CONTAINERS | {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
+    shop.create("apps/v1/statefulsets", "data", spec=DB | {"replicas": 0, "template": DB["template"] | {"spec": spec}})
+    with (
+        pytest.raises(Failed, match=reason),
+        accepting.patched(name.replace("/", f"/{shop.namespace}/"), patch, app=shop.app),
+    ):
+        pass
+
+
 def test_a_value_that_others_overwrite_is_kept_and_named(
     shop: Shop, accepting: Chaos, result: Callable[[], Any]
 ) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Set
+from collections.abc import Callable, Collection, Iterable, Sequence, Set
 from dataclasses import dataclass
 from functools import partial
 
@@ -70,6 +70,8 @@ class FaultDisruption:
     """Whether pods may be deleted even if `footprints` can't tell which."""
     worst_case: Footprints = _surroundings
     """A function that returns all pods that may be deleted then: by default those of the victim's node or namespace."""
+    lasting_damage: Callable[[ExperimentContext, Sequence[str]], Iterable[Refusal]] = lambda *_: ()
+    """A function that refuses what can't be undone and `footprints` don't show, given the policy's disposable data."""
     only_pods: bool = False
     """Whether nodes and the control plane are left alone, although the fault needs rights beyond one namespace."""
     total_loss: str = ""

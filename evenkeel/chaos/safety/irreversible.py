@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum, auto
 from http import HTTPStatus
 from typing import NamedTuple, TypeVar
@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import matches_any_glob
 from evenkeel.chaos.safety import overlap, pod_data, run_namespace
-from evenkeel.chaos.safety.blast_radius import Effect, Footprint
+from evenkeel.chaos.safety.blast_radius import Effect, Footprint, read_pods
 from evenkeel.chaos.safety.pod_data import Loss
 from evenkeel.chaos.safety.preflight import Refusal
 from evenkeel.kube.objects.base import Metadata, Object
@@ -25,7 +25,7 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod, PodTemplate
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.storage import PersistentVolumeClaim
-from evenkeel.kube.objects.workload import StatefulSet, StatefulSetSpec
+from evenkeel.kube.objects.workload import Deployment, StatefulSet, StatefulSetSpec
 from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches_map
 from evenkeel.kube.snapshot.snapshot import Snapshot
@@ -47,6 +47,7 @@ class Harm(StrEnum):
     ENDS_JOB = auto()
     ENDS_UNMANAGED_POD = auto()
     HELD_BY_FINALIZER = auto()
+    ONE_WAY_CHANGE = auto()
 
 
 class Irreversible(Refusal, frozen=True):
@@ -97,7 +98,7 @@ def refusals(
     """
     workloads: _Workloads = defaultdict(list)
     for pod in pods:
-        if not (pod.finished or pod.static or pod.metadata.deletion_timestamp or _is_evenkeels(pod)):
+        if workload_name(pod):
             workloads[_Owner.of(pod)].append(pod)
     found: list[Refusal] = []
     for owner, members in sorted(workloads.items()):
@@ -116,6 +117,36 @@ def refusals(
             loss = _loss(footprints, [other.remaining(pods) for other in others], members)
             found += _erased(rest, owner, loss, ended, deleted, workloads)
     return found
+
+
+def workload_name(pod: Pod) -> str:
+    """Return a name such as "Job shop/backup", or an empty string for a pod whose loss can do no lasting damage."""
+    is_expendable = pod.finished or pod.static or pod.metadata.deletion_timestamp or _is_evenkeels(pod)
+    return "" if is_expendable else str(_Owner.of(pod))
+
+
+def added_writers(
+    rest: Rest, workload: Deployment | StatefulSet, added: float, disposable_data: Sequence[str]
+) -> Iterator[Irreversible]:
+    """Refuse `added` more pods if they give a claim its second writer. A claim that has several is meant for that."""
+    owner = _Owner(type(workload).__name__, workload.namespace, workload.name)
+    templates = workload.spec.volume_claim_templates if isinstance(workload, StatefulSet) else None
+    per_pod = {template.name for template in templates or ()}
+    claims = {
+        claim for name, claim in overlap.written_claims(workload.spec.template.spec).items() if name not in per_pod
+    }
+    if added <= 0 or not claims or owner.key in disposable_data:
+        return
+    pods = [pod for pod in read_pods(rest, owner.namespace) if not (pod.finished or pod.metadata.deletion_timestamp)]
+    for claim in sorted(claims):
+        writers = [pod for pod in pods if claim in overlap.written_claims(pod.spec).values()]
+        # A pod that is not Ready, or that runs another program, does not show that the claim can be shared.
+        is_shared = sum(pod.ready and _Owner.of(pod) == owner for pod in writers) > 1
+        if not is_shared and len(writers) + added > 1 and not _has_exclusive_claim(rest, owner.namespace, claims):
+            advice = f"use a ReadWriteOncePod claim, or {_declaration(owner)}"
+            yield Irreversible(
+                str(owner), f"a new pod would be a second writer of claim {claim}", advice, Harm.SECOND_WRITER
+            )
 
 
 def _is_evenkeels(pod: Pod) -> bool:
@@ -168,18 +199,15 @@ def _second_writer(
             *(overlap.after_any_deletion([pod], members) if may_still_run else ()),
             *overlap.without_grace_period([pod]),
         ]
-        if overlaps and not _has_exclusive_claim(rest, pod):
+        if overlaps and not _has_exclusive_claim(rest, pod.namespace, overlap.written_claims(pod.spec).values()):
             advice = f"use a ReadWriteOncePod claim, or {_declaration(owner)}"
             yield Irreversible(str(owner), overlaps[0], advice, Harm.SECOND_WRITER)
             return
 
 
-def _has_exclusive_claim(rest: Rest, pod: Pod) -> bool:
-    """Return whether the pod has a claim that keeps the scheduler from placing its replacement while it exists."""
-    names = [
-        volume.persistent_volume_claim.claim_name for volume in pod.spec.volumes or () if volume.persistent_volume_claim
-    ]
-    claims = (_read(rest, "persistentvolumeclaims", pod.namespace, name, PersistentVolumeClaim) for name in names)
+def _has_exclusive_claim(rest: Rest, namespace: str, names: Iterable[str]) -> bool:
+    """Return whether one of a pod's claims keeps the scheduler from placing a second pod while the first exists."""
+    claims = (_read(rest, "persistentvolumeclaims", namespace, name, PersistentVolumeClaim) for name in names)
     return any(claim and "ReadWriteOncePod" in (claim.spec.access_modes or ()) for claim in claims)
 
 

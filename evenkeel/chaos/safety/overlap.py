@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
-from evenkeel.kube.objects.pod import Pod, Volume
+from evenkeel.kube.objects.pod import Pod, PodSpec, Volume
 from evenkeel.kube.rest import Rest, resource_path
 
 MIN_SAFE_GRACE_S = 1
@@ -80,19 +80,29 @@ def without_grace_period(victims: Iterable[Pod]) -> list[str]:
     ]
 
 
+def written_claims(spec: PodSpec) -> dict[str, str]:
+    """Return the names of the claims that a pod with this spec may write to, by the name of the volume."""
+    return {
+        volume.name: claim.claim_name
+        for volume in _writable(spec)
+        if (claim := volume.persistent_volume_claim) and not claim.read_only
+    }
+
+
 def _owner(pod: Pod) -> tuple[str, str]:
     return pod.namespace, pod.controller.name if pod.controller else pod.name
 
 
 def _written_volumes(pod: Pod) -> list[str]:
-    """Describe the volumes that outlast the pod and are not read-only.
+    """Describe the volumes that outlast the pod and are not read-only."""
+    return list(dict.fromkeys(filter(None, (_describe_lasting(pod, volume) for volume in _writable(pod.spec)))))
 
-    A volume without a mount is included, because it may be used as a block device.
-    """
-    mounts = [mount for _, container in pod.spec.all_containers for mount in container.volume_mounts or ()]
+
+def _writable(spec: PodSpec) -> list[Volume]:
+    """Return the volumes that are not mounted read-only. One without a mount may be used as a block device."""
+    mounts = [mount for _, container in spec.all_containers for mount in container.volume_mounts or ()]
     read_only = {mount.name for mount in mounts} - {mount.name for mount in mounts if not mount.read_only}
-    described = (_describe_lasting(pod, volume) for volume in pod.spec.volumes or () if volume.name not in read_only)
-    return list(dict.fromkeys(filter(None, described)))
+    return [volume for volume in spec.volumes or () if volume.name not in read_only]
 
 
 def _describe_lasting(pod: Pod, volume: Volume) -> str:

@@ -86,7 +86,7 @@ def test_a_rollout_that_stops_all_pods_needs_consent(api: FakeApi, settings: Set
         ("pod.actions.terminate_pods", {"mode": "percentage", "qty": 80}, WEB),
         ("deployment.actions.scale_deployment", {"name": "web", "replicas": 1}, ""),
         ("deployment.actions.scale_deployment", {"name": "web", "replicas": 0}, WEB),
-        ("deployment.actions.delete_deployment", {"name": "web"}, "the blast radius is unknown"),
+        ("pod.actions.exec_in_pods", {"cmd": "true"}, "the blast radius is unknown"),
     ],
 )
 def test_the_actions_of_a_users_experiment_have_a_blast_radius(

@@ -345,6 +345,66 @@ def test_a_users_file_does_not_scale_up_the_only_writer_of_a_volume(api, setting
     assert [refusal.harm for refusal in refusals] == [Harm.SECOND_WRITER]
 
 
+@pytest.mark.parametrize(
+    ("running", "replicas", "per_pod", "is_refused"),
+    [
+        (1, 2, [], True),
+        (0, 2, [], True),
+        (1, "${n}", [], True),
+        (0, 1, [], False),
+        (2, 3, [], False),
+        (1, 2, ["v0"], False),
+    ],
+)
+def test_scaling_up_a_stateful_set_adds_no_second_writer(
+    api, settings, tmp_path, running, replicas, per_pod, is_refused
+):
+    deploy(api, ON_CLAIM, running, "StatefulSet", "db", labels={"app": "db"})
+    spec = {"replicas": running, "selector": {"matchLabels": {"app": "db"}}, "template": {"spec": ON_CLAIM}}
+    spec["volumeClaimTemplates"] = [{"metadata": {"name": name}} for name in per_pod]
+    manifest = {"metadata": {"name": "db", "namespace": "reference"}, "spec": spec}
+    api.objects["/apis/apps/v1/namespaces/reference/statefulsets/db"] = manifest
+    step = python("chaosk8s.statefulset.actions.scale_statefulset", ns="reference", name="db", replicas=replicas)
+    refusals = refusals_of(own_files.write(tmp_path, method=[step]), settings)
+    assert [refusal.harm for refusal in refusals] == ([Harm.SECOND_WRITER] if is_refused else [])
+
+
+def action(name, /, **arguments):
+    return python(f"chaosk8s.{name.replace('.', '.actions.')}", **{"ns": "reference"} | arguments)
+
+
+EDIT = action("crd.patch_custom_object", group="apps", version="v1", plural="deployments", name="web")
+
+
+@pytest.mark.parametrize(
+    ("method", "rollbacks", "is_refused"),
+    [
+        ([python("chaosk8s.namespace.actions.delete_namespace", name="reference")], [], True),
+        (
+            [action("deployment.delete_deployment", name="web")],
+            [action("deployment.create_deployment", spec_path="load.yaml")],
+            True,
+        ),
+        ([], [action("deployment.delete_deployment", name="web")], True),
+        ([action("deployment.delete_deployment")], [], True),
+        ([action("secret.delete_secret", name="${later}")], [], True),
+        ([EDIT], [], True),
+        ([EDIT], [EDIT], False),
+        (
+            [action("deployment.create_deployment", spec_path="load.yaml")],
+            [action("deployment.delete_deployment", name="load")],
+            False,
+        ),
+        ([action("networking.deny_all_egress")], [action("networking.remove_deny_all_egress")], False),
+    ],
+)
+def test_a_users_file_deletes_only_what_it_has_created(api, settings, tmp_path, method, rollbacks, is_refused):
+    api.objects[NAMESPACE] = {"metadata": {"name": "reference"}}
+    file = own_files.write(tmp_path, method=method, rollbacks=rollbacks)
+    assert [refusal.harm for refusal in refusals_of(file, settings)] == ([Harm.ONE_WAY_CHANGE] if is_refused else [])
+    assert refusals_of(file, settings, disposable_cluster=True) == []
+
+
 @pytest.mark.parametrize(("replicas", "is_refused"), [(1, True), ("${later}", True), (3, False)])
 def test_a_users_file_does_not_delete_volumes_by_scaling(api, settings, tmp_path, replicas, is_refused):
     spec = {"replicas": 2, "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"}}

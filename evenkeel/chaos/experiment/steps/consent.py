@@ -60,8 +60,13 @@ def blast_radius(
         except ClusterError as error:
             footprints = fault.disruption.worst_case(context, victim) if fault.disruption.may_delete_pods else []
             worst = of_footprints(context, footprints, disposable_data)
-            return BlastRadius(error=str(error), irreversible=worst.irreversible)
-        return of_footprints(context, footprints, disposable_data, is_recheck=is_recheck)
+            radius = BlastRadius(error=str(error), irreversible=worst.irreversible)
+        else:
+            radius = of_footprints(context, footprints, disposable_data, is_recheck=is_recheck)
+        if radius.irreversible or context.cluster.disposable:
+            return radius
+        lasting = list(fault.disruption.lasting_damage(context, disposable_data))
+        return msgspec.structs.replace(radius, irreversible=lasting)
     except RestError as error:
         advice = "nothing is injected until its pods can be checked; see to that error, and run the fault again"
         return BlastRadius(error=str(error), irreversible=[Refusal(UNKNOWN_RADIUS, str(error), advice)])

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import secrets
 from base64 import b64encode
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -17,7 +17,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
-from evenkeel.chaos.faults.changes import edit, revision_history, rollout, stale_pods
+from evenkeel.chaos.faults.changes import edit, one_way, revision_history, rollout, stale_pods
 from evenkeel.chaos.faults.changes.edit import Edit, Field, Manifest
 from evenkeel.chaos.faults.changes.footprint import deletes_volumes_when_scaled, footprints
 from evenkeel.chaos.faults.disruption import FaultDisruption
@@ -26,6 +26,7 @@ from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Until
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.safety.irreversible import added_writers
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.state import state_directory
@@ -33,6 +34,7 @@ from evenkeel.kube import api_resources
 from evenkeel.kube.api_resources import ApiResource
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.merging import value_at, with_value
+from evenkeel.kube.objects.workload import Deployment, StatefulSet
 from evenkeel.kube.rest import Rest, RestError, retry_on_conflict
 
 PATCHED = "patched"
@@ -153,6 +155,7 @@ class Patch(Fault):
         self.disruption = FaultDisruption(
             safeguards=(self._require_kept_volumes,),
             footprints=lambda context, _: footprints(context, self._before, self._after),
+            lasting_damage=self._lasting_damage,
             # The policy must permit disruption in the object's namespace, unless the object is a workload. Naming a
             # workload is permission enough, as with --app.
             namespaces=lambda _: [namespace] if namespace and not named.workload else [],
@@ -203,6 +206,14 @@ class Patch(Fault):
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         return before != after == {"state": PATCHED}
+
+    def _lasting_damage(self, context: ExperimentContext, disposable_data: Sequence[str]) -> Iterator[Refusal]:
+        named = self._named
+        yield from one_way.refusals(f"{named.kind} {named.name}", self._before, self._after)
+        if named.resource.group == "apps" and named.kind in ("Deployment", "StatefulSet"):
+            model: type[Deployment | StatefulSet] = Deployment if named.kind == "Deployment" else StatefulSet
+            added = self._after["spec"]["replicas"] - self._before["spec"]["replicas"]
+            yield from added_writers(context.rest, msgspec.convert(self._after, model), added, disposable_data)
 
     def _require_kept_volumes(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
         """Return a refusal if the patch removes pods of a StatefulSet that deletes the volumes of removed pods."""

@@ -37,8 +37,9 @@ class Activity(msgspec.Struct, frozen=True, kw_only=True):
     name: str
     section: Section = "method"
     read_only: bool = False
-    function: str = ""  # set only for a function of chaostoolkit-kubernetes
-    arguments: Document = {}  # of `function`, with its defaults and the variables that are known before the run
+    action: str = ""  # set only for a function of chaostoolkit-kubernetes
+    function: str = ""  # the same, unless it is repeated an unknown number of times
+    arguments: Document = {}  # of `action`, with its defaults and the variables that are known before the run
     namespaces: frozenset[str] = frozenset()  # the namespaces that the call is known to change
     force_deletes_in: frozenset[str] = frozenset()  # the namespaces in which it may remove a pod that still runs
     evicts: bool = False  # it may evict the pods of a node, which can be in any namespace
@@ -208,6 +209,7 @@ def _python(name: str, module: str, function_name: str, arguments: Document, dec
     deletes_nodes = function.__name__ == "delete_nodes"  # Kubernetes then force-deletes their pods
     return Activity(
         name=name,
+        action=function.__name__,
         function=function.__name__,
         arguments=arguments,
         namespaces=namespaces,

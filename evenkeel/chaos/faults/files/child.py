@@ -25,6 +25,7 @@ import msgspec
 
 from evenkeel.base.confidentiality import free_text, redact
 from evenkeel.base.inputs import bounded_yaml
+from evenkeel.chaos.faults.files import checked_pods
 from evenkeel.chaos.faults.files.activities import (
     Activity,
     Document,
@@ -52,6 +53,7 @@ class Pending(msgspec.Struct, kw_only=True):
     directory: str
     program_path: str
     module_path: list[str]
+    workloads: list[str] | None = None  # from `checked_pods.workloads`
 
 
 class ToolkitJob(NamedTuple):
@@ -241,6 +243,8 @@ def _execute(document: Document, cluster: ClusterAccess, tracker: _Tracker, *, v
         try:
             if validate:
                 ensure_experiment_is_valid(experiment)
+            if tracker.pending.workloads is not None and "chaosk8s." in str(experiment):  # it is slow to import
+                checked_pods.hide_others(tracker.pending.workloads)
             tracker.begin()
             settings = {"runtime": {"rollbacks": {"strategy": "always"}}}
             journal = run_experiment(

@@ -23,7 +23,7 @@ from evenkeel.chaos.faults.disruption import FaultDisruption, all_pods_in
 from evenkeel.chaos.faults.experiment import Experiment, calls_builtin_fault, from_document
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import Ending
-from evenkeel.chaos.faults.files import activities, evidence, execution, victims
+from evenkeel.chaos.faults.files import activities, checked_pods, evidence, execution, lasting, victims
 from evenkeel.chaos.faults.files.commands import ALL_NAMESPACES
 from evenkeel.chaos.faults.files.footprint import (
     CORDON_ACTIONS,
@@ -132,6 +132,7 @@ class Custom(Fault):
         self._has_ended = False
         self._method = [activity for activity in self._changes if activity.section == "method"]
         self._before: Evidence = {}
+        self._kills: list[Evidence] = []  # the pods that each `terminate_pods` of the method can choose from
         if document.get("rollbacks"):
             self.timing = Timing(verify_timeout_s=PROOF_TIMEOUT_S)
         self.checks = (Ending(self._end),)
@@ -142,6 +143,7 @@ class Custom(Fault):
             safeguards=(lambda context, _: victims.exceeded_budgets(context, self._changes),),
             footprints=self._footprints,
             worst_case=self._worst_case,
+            lasting_damage=lambda context, data: lasting.refusals(context.rest, self._changes, data),
             namespaces=lambda _: sorted(self._namespaces),
             only_pods=not self.control_plane_targets and CORDON_ACTIONS.isdisjoint(call.function for call in calls),
         )
@@ -228,16 +230,19 @@ class Custom(Fault):
         state = evidence.read(context, self._method, self._before)
         if not self._has_started:
             self._before = state
+            kills = [step for step in self._method if step.function == "terminate_pods" and is_bounded(step)]
+            self._kills = [evidence.read(context, [kill], {}) for kill in kills]
         return state
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether something that the method can hit is gone or has changed."""
-        return evidence.shows_change(before, after)
+        """Return whether something that the method can hit is gone or has changed, and a pod of each kill is gone."""
+        return all(evidence.shows_change(part, after) for part in (before, *self._kills))
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         """Run the first hypothesis and the method. The fault's `Ending` runs the rest, and reports what has failed."""
         self._has_started = True
-        execution.start(self._document, self._path, context.cluster, self._pending_path, context.checkpoint)
+        checked = checked_pods.workloads(self, context, victim)
+        execution.start(self._document, self._path, context.cluster, self._pending_path, context.checkpoint, checked)
 
     def _lasts(self, context: ExperimentContext, victim: Victim) -> bool:
         return self._has_ended or evidence.is_in_place(context.rest, self._method, victim.nodes)

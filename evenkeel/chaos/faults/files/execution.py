@@ -87,12 +87,17 @@ def pending_path_of(tag: str) -> Path:
 
 
 def start(
-    document: Document, source: Path, cluster: ClusterAccess, pending_path: Path, checkpoint: Checkpoint = lambda: None
+    document: Document,
+    source: Path,
+    cluster: ClusterAccess,
+    pending_path: Path,
+    checkpoint: Checkpoint = lambda: None,
+    workloads: list[str] | None = None,
 ) -> list[str]:
     """Run the first hypothesis and the method of the experiment that was read from `source`. Return what has failed.
 
     The rollbacks are due once the method, or anything else that can change something, has started. Call
-    `finish_rollbacks` in any case.
+    `finish_rollbacks` in any case. If `workloads` are given, the library's actions hit only the pods of these.
 
     Raises:
         ClusterError: The experiment is invalid, or has ended before the end of its method.
@@ -104,6 +109,7 @@ def start(
         directory=str(Path.cwd()),
         program_path=os.environ.get("PATH", os.defpath),
         module_path=list(map(str, sys.path)),
+        workloads=workloads,
     )
     _children[pending_path] = _Child(ToolkitJob(cluster.kubeconfig, cluster.context, pending, pending_path, document))
     try:

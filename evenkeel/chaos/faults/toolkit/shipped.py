@@ -15,7 +15,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext, desired
 from evenkeel.chaos.faults import experiment_file
 from evenkeel.chaos.faults.experiment import Action
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.faults.files import execution
+from evenkeel.chaos.faults.files import checked_pods, execution
 from evenkeel.chaos.faults.files.custom import ScaledWorkload, roll_back_file
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.result import Check
@@ -60,7 +60,8 @@ def start(
         del document["steady-state-hypothesis"]
     document["configuration"] |= variables
     source, pending = experiment_file.relative_path(fault), execution.pending_path_of(victim.tag)
-    if failures := execution.start(document, source, context.cluster, pending, context.checkpoint):
+    checked = checked_pods.workloads(fault, context, victim)
+    if failures := execution.start(document, source, context.cluster, pending, context.checkpoint, checked):
         raise ClusterError("; ".join(failures))
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from copy import deepcopy
 from pathlib import Path
 
 import pytest
@@ -54,6 +55,38 @@ def proven(api: FakeApi, settings: Settings, state: Path, tmp_path: Path) -> Pro
 def test_only_the_loss_of_a_selected_pod_proves_a_termination(api: FakeApi, proven: Proven) -> None:
     assert not proven(terminate(ns="reference", name_pattern="typo"), lambda: api.objects.pop(f"{PODS}/web-3"))
     assert proven(terminate(ns="reference", name_pattern="web"))
+
+
+def test_a_cordon_does_not_prove_a_kill_that_hit_nothing(api, settings, state, tmp_path):
+    cordon = python("chaosk8s.node.actions.cordon_node", name="worker-1")
+    context, fault, victim = prepared(settings, tmp_path, cordon, terminate(ns="reference"))
+    before = fault.evidence(context, victim)
+    after = {**before, "node worker-1": "cordoned"}
+    assert not fault.verify(victim, before, after)
+    assert fault.verify(victim, before, after | {"uid of pod reference/web-0": "new"})
+
+
+@pytest.mark.parametrize(
+    "step", [terminate(ns="reference"), python("chaosk8s.node.actions.drain_nodes", name="worker-1")]
+)
+def test_an_action_spares_a_job_that_starts_after_the_check(api, settings, state, tmp_path, step):
+    state.mkdir(mode=0o700, exist_ok=True)
+    job = deepcopy(api.objects[f"{PODS}/web-0"])
+    job["metadata"] |= {"name": "backup", "uid": "backup"}
+    job["metadata"]["ownerReferences"][0] |= {"kind": "Job", "name": "backup"}
+
+    def start_job():
+        others = dict(api.objects)
+        api.objects.clear()
+        api.objects.update({f"{PODS}/backup": job} | others)  # first in the list, as by its name
+
+    api.before_request["GET /readyz"] = start_job
+    context, fault, victim = prepared(settings, tmp_path, probe(http("GET", f"{api.url}/readyz")), step)
+    fault.inject(context, victim)
+    assert by_type(fault.checks, Ending)[0].run(context, victim).verdict == "pass"
+    hit = [change for change in api.changed if PODS in change]
+    assert hit
+    assert all("/web-" in change for change in hit)
 
 
 def test_a_restart_proves_a_program_but_a_new_pod_or_the_end_of_a_job_does_not(api: FakeApi, proven: Proven) -> None:
