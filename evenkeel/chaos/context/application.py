@@ -245,10 +245,16 @@ def owner_of(rest: Rest, pod: Pod) -> Application:
             return app
         if adopter := _adopter(rest, pod.namespace, name):
             return replace(app, name=adopter)
-    app = Application(kind, pod.namespace, name)
+    app = controller_of(pod)
     # Any other controller is assumed to want as many pods as it has now. That does not apply to a Job, whose pods may
     # finish, or to a pod without a controller, which nothing replaces.
     return app if kind in (POD, _JOB) else replace(app, replicas=len(_running_pods(rest, app)))
+
+
+def controller_of(pod: Pod) -> Application:
+    """Return the pod's direct controller as an application that is known only by its pods, which needs no request."""
+    kind, name = _controller(pod)
+    return Application(kind, pod.namespace, name)
 
 
 def _controller(pod: Pod) -> tuple[str, str]:

@@ -25,6 +25,7 @@ from evenkeel.chaos.context.application import (
 from evenkeel.chaos.experiment.steps.preparation import NODE_POD_PERMISSIONS, common_permissions
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.pods import canary
 from evenkeel.chaos.safety import blast_radius, portable, staged_updates
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
 from evenkeel.kube.clusters.cluster import Capability
@@ -79,7 +80,7 @@ def _cluster_permissions(faults: Sequence[Fault], applications: Sequence[Applica
     for fault in faults:
         of_fault = fault_permissions(fault.requirements.permissions, applications)
         needed.update(of_fault, portable.permissions(of_fault))
-        needed.update(NODE_POD_PERMISSIONS if fault.requirements.capabilities else ())
+        needed.update((*NODE_POD_PERMISSIONS, *canary.NODE_PERMISSIONS) if fault.requirements.capabilities else ())
         if reaches_other_namespaces(fault):
             needed.update(blast_radius.PERMISSIONS, staged_updates.PERMISSIONS)
     return needed

@@ -206,9 +206,9 @@ def test_an_application_does_not_survive_on_a_worker_that_it_does_not_use(api: F
 
 
 def test_a_block_on_a_node_needs_no_application(api: FakeApi, chaos: Chaos) -> None:
+    api.unreadable.add(WEB)
     with chaos.fault("node-drain", on="node/worker-3"):
         assert api.cordoned() == ["worker-3"]
-    assert ("GET", WEB) not in api.requests
 
 
 def test_only_faults_that_do_not_use_the_default_application_go_without_it(settings: Settings) -> None:

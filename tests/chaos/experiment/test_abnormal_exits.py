@@ -74,7 +74,7 @@ def test_a_closed_terminal_leaves_nothing_behind(start_run: Callable[..., Run]) 
 def test_a_full_disk_under_the_run_leaves_nothing_behind(start_run: Callable[..., Run], tmp_path: Path) -> None:
     small = tmp_path / "small"
     small.mkdir()
-    mount = ["mount", "-t", "tmpfs", "-o", "size=4k", "evenkeel-test", str(small)]
+    mount = ["mount", "-t", "tmpfs", "-o", "size=8k", "evenkeel-test", str(small)]
     if os.geteuid() != 0 or subprocess.run(mount, capture_output=True, check=False).returncode != 0:
         pytest.skip("a small disk can only be made by root")
     try:

@@ -131,6 +131,16 @@ def test_a_kill_fails_when_the_replacement_crashes(deploy, edit, request):
     assert (fail(edited, request, "pod-kill")["verdict"], edited.lost) == ("fail", 1)
 
 
+def test_a_second_kill_waits_for_the_replacement_from_the_first(server, deploy, edit, request, monkeypatch):
+    monkeypatch.setattr(canary, "HEALTHY_S", 60)
+    edited = edit(deploy("Deployment"))
+    server.kubectl("delete", "pod", edited.context.app_pods()[0].name)
+    assert any(len(edited.uids()) == 3 and not edited.context.health_problems() for _ in attempts(20, 0.1))
+    watch = canary.watch
+    monkeypatch.setattr(canary, "watch", lambda *args, **options: edited.crash_new_pods() and watch(*args, **options))
+    assert (fail(edited, request, "pod-kill")["verdict"], edited.lost) == ("unknown", 1)
+
+
 def test_a_repair_stops_at_the_first_crash(deploy, edit):
     edited = edit(deploy("Deployment")).crash_new_pods()
     with pytest.raises(NewPodError):

@@ -7,11 +7,13 @@ from collections.abc import Callable, Iterable
 from contextlib import suppress
 
 from evenkeel.base.timing.waiting import run_concurrently
-from evenkeel.chaos.context.application import Application, owner_of
+from evenkeel.chaos.context.application import Application, controller_of, owns
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import consent
+from evenkeel.chaos.faults.nodes import eviction
 from evenkeel.chaos.faults.pods import canary, crashes
+from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.blast_radius import Effect, Footprint, read_pods
 from evenkeel.chaos.safety.monitor import StopCondition
 from evenkeel.chaos.safety.preflight import RefusedError
@@ -26,7 +28,7 @@ _NOT_REPLACED = ("Job", "Node")
 def try_first(run: ExperimentRun) -> bool:
     """See a new pod stay healthy in each workload of which the fault would give up several healthy pods.
 
-    Where the fault takes only one, this merely waits for a young pod, such as the replacement from an earlier fault.
+    Where the fault takes only one, this waits for a young pod of an application, such as an earlier replacement.
     Return whether a pod had to be replaced. Raises what `canary.replace` raises.
     """
     if run.context.cluster.disposable or run.fault.tries_new_pods:
@@ -36,17 +38,19 @@ def try_first(run: ExperimentRun) -> bool:
 
     def try_one(app: Application) -> bool:
         pods, most = hit[app]
-        if most < 2 or context.is_hit_by_others(app) or canary.has_succeeded(context.about(app)):
+        if context.is_hit_by_others(app) or (most < 2 and app not in context.applications):
+            return False
+        own = [pod for pod in context.about(app).app_pods() if pod.ready] if app in context.applications else pods
+        if len(own) < 2 or canary.has_succeeded(context.about(app)) or most < 2:
             return False
         # The fault should meet the application as it is placed now, so prefer a pod on a node that is spared.
-        own = context.about(app).app_pods() if app in map(_workload, context.applications) else []
-        spared = [pod for pod in own if pod.ready and run.disrupted_nodes and pod not in pods]
+        spared = [pod for pod in own if run.disrupted_nodes and pod.spec.node_name not in run.disrupted_nodes]
         pod = (spared or pods)[-1]
         # A deletion can do harm that the fault would not, such as erasing an emptyDir that a restart keeps.
         deletion = [Footprint(uids=[pod.metadata.uid], namespace=pod.namespace)]
         if refused := consent.of_footprints(context, deletion, run.profile.disruption.disposable_data).irreversible:
             raise RefusedError(refused)
-        canary.replace(context.about(app), pod)
+        canary.replace(context.about(app), pod, eviction.evict if run.disrupted_nodes else overlap.delete_pod)
         return True
 
     return any(run_concurrently(try_one, list(hit)).values())
@@ -58,22 +62,18 @@ def _pods_given_up(
     """Return the Ready pods that the fault may end, by workload, and how many of them it ends at most."""
     found: dict[Application, tuple[list[Pod], float]] = {}
     for footprint in (footprint for footprint in footprints if footprint.effect in _ENDING):
-        by_controller = defaultdict(list)
+        by_workload = defaultdict(list)
         for pod in filter(footprint.includes, read_pods(context.rest, footprint.namespace)):
             # A DaemonSet's pod belongs to its node, and shows nothing while that node is down.
             kinds = (*_NOT_REPLACED, *(["DaemonSet"] if footprint.nodes else []))
             if pod.ready and pod.controller is not None and pod.controller.kind not in kinds:
-                by_controller[pod.namespace, pod.controller.kind, pod.controller.name].append(pod)
-        for pods in by_controller.values():
-            if len(pods) > 1 or not footprint.nodes:
-                app = owner_of(context.rest, pods[0])
-                most = min(len(pods), footprint.max_pods) if footprint.once else len(pods)
-                found[app] = max((pods, most), found.get(app, (pods, 0)), key=lambda hit: hit[1])
+                # The account may not be allowed to read the workload of a bystander.
+                owner = next((app for app in context.applications if owns(context.rest, app)(pod)), controller_of(pod))
+                by_workload[owner].append(pod)
+        for app, pods in by_workload.items():
+            most = min(len(pods), footprint.max_pods) if footprint.once else len(pods)
+            found[app] = max((pods, most), found.get(app, (pods, 0)), key=lambda hit: hit[1])
     return found
-
-
-def _workload(app: Application) -> Application:
-    return Application(app.kind, app.namespace, app.name, replicas=app.replicas)
 
 
 def stop_condition(run: ExperimentRun, is_alone: Callable[[], bool]) -> list[StopCondition]:

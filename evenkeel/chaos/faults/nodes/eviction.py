@@ -81,7 +81,7 @@ def evict_all(
                 status_by_uid[pod.metadata.uid] = "is still terminating"
                 continue
             try:
-                _evict(rest, pod)
+                evict(rest, pod)
                 status_by_uid[pod.metadata.uid] = "was evicted"
             except RestError as error:
                 status_by_uid[pod.metadata.uid] = str(error)
@@ -102,14 +102,14 @@ def evict_once(rest: Rest, node: str) -> list[Pod]:
     for pod in evictable(rest, node):
         try:
             if not pod.metadata.deletion_timestamp:
-                _evict(rest, pod)
+                evict(rest, pod)
         except RestError as error:
             if error.status == HTTPStatus.TOO_MANY_REQUESTS:
                 refused.append(pod)
     return refused
 
 
-def _evict(rest: Rest, pod: Pod) -> None:
+def evict(rest: Rest, pod: Pod) -> None:
     """Request one eviction. Raises `RestError`, with status 429 if a budget allows no disruption."""
     body = {
         "apiVersion": "policy/v1",

@@ -15,9 +15,12 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.pods import app_pods, crashes, rollback_progress
 from evenkeel.chaos.result import parse_timestamp
 from evenkeel.chaos.safety import overlap
-from evenkeel.chaos.safety.preflight import RefusedError, budget_violations
+from evenkeel.chaos.safety.preflight import Permission, RefusedError, budget_violations
 from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import Rest
 
+NODE_PERMISSIONS = (Permission("create", "pods/eviction"), Permission("list", "poddisruptionbudgets", "policy"))
+"""What a fault on nodes needs in order to replace a pod of any namespace."""
 HEALTHY_S = 20
 POLL_S = 0.5
 STARTED = time.time()  # an older pod shows nothing about the pods that would start now
@@ -40,7 +43,7 @@ def has_succeeded(context: ExperimentContext) -> bool:
     return watch(context, others, timeout_s=2 * HEALTHY_S, ready_s=_ready_s(canary), restarts=canary.restarts)
 
 
-def replace(context: ExperimentContext, pod: Pod) -> None:
+def replace(context: ExperimentContext, pod: Pod, delete: Callable[[Rest, Pod], None] = overlap.delete_pod) -> None:
     """Delete one of the application's pods gracefully, and see its replacement stay healthy.
 
     Raises:
@@ -52,7 +55,7 @@ def replace(context: ExperimentContext, pod: Pod) -> None:
         raise RefusedError(violations)
     old = {other.metadata.uid for other in context.app_pods()}
     progress.report(f"replacing Pod {pod.namespace}/{pod.name} first, to see that new pods work")
-    overlap.delete_pod(context.rest, pod)
+    delete(context.rest, pod)
     require(context, old, rollback_progress.POD_TIMEOUT_S + pod.spec.grace_seconds)
 
 

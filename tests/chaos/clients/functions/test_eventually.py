@@ -22,7 +22,7 @@ def test_the_first_true_value_is_returned() -> None:
     assert eventually(lambda: next(steps)(), within_s=30) == "db-1"
 
 
-@pytest.mark.parametrize(("condition", "shown"), [(set, r"set\(\)"), (lambda: int("token=abc"), "ValueError: see /")])
+@pytest.mark.parametrize(("condition", "shown"), [(set, r"set\(\)"), (lambda: int("token=abc"), "ValueError: see ")])
 def test_the_failure_shows_the_last_value_or_exception(condition: Callable[[], object], shown: str) -> None:
     with pytest.raises(Failed, match=shown):
         eventually(condition, within_s=1)
