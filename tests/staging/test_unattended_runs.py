@@ -19,10 +19,11 @@ JOURNEYS = f"""
 import os, time, urllib.request
 
 calls = []
+MESSAGE = "login=('shop', '%s')" % bytes.fromhex("{SECRET.encode().hex()}").decode()
 
 
 def broken():
-    raise RuntimeError("login=('shop', '{SECRET[:3]}" + "{SECRET[3:]}')")
+    raise RuntimeError(MESSAGE)
 
 
 def order():
@@ -31,7 +32,7 @@ def order():
     is_lost = calls[-1] - calls[0] > 9
 
     def check():
-        assert not is_lost, "login=('shop', '{SECRET[:3]}" + "{SECRET[3:]}')"
+        assert not is_lost, MESSAGE
         return True
 
     return check
@@ -153,7 +154,7 @@ def test_the_message_of_a_journey_is_only_in_the_private_file(staging: Staging, 
     staging.deploy(*fragile())
     (staging.directory / "journeys.py").write_text(JOURNEYS)
     addresses = {"WEB_URL": f"{staging.name}/web"}
-    done = prove(staging, "pod", journeys=[f"../journeys.py::{journey}"], addresses=addresses, redelivery_s=5)
+    done = prove(staging, "rollout", journeys=[f"../journeys.py::{journey}"], addresses=addresses, redelivery_s=5)
     [private] = files_with_secret(staging.directory)
     assert done.code != 0, done.output
     assert (private.is_relative_to(done.run_directory), private.stat().st_mode & 0o077) == (False, 0)
