@@ -18,7 +18,7 @@ pytestmark = pytest.mark.lab
 
 OWN_METHODS = {
     "own-termination": terminate(label_selector="app=web", ns="reference", rand=True),
-    "own-scaling": python("chaosk8s.deployment.actions.scale_deployment", name="web", replicas=2, ns="reference"),
+    "own-scaling": python("chaosk8s.deployment.actions.scale_deployment", name="web", replicas=3, ns="reference"),
     "own-cordon": python("chaosk8s.node.actions.cordon_node", name="worker-3"),
 }
 NIGHTLY = [
