@@ -37,6 +37,13 @@ class Namespace:
         api.objects["/api/v1"] = {"resources": [{"kind": "Service", "name": "services", "namespaced": True}]}
         for path in [path for path in api.objects if path.startswith(PODS)]:
             del api.objects[path]
+        api.admit = self.keep_cluster_ip
+
+    def keep_cluster_ip(self, method, path, body):
+        """The fake echoes a dry run's patch, where a real server returns the whole patched object."""
+        if method == "PATCH" and "/services/" in path:
+            body["spec"] = self.api.objects[path]["spec"] | body["spec"]
+        return ""
 
     def add(self, version, kind, name, namespace="reference", metadata=None, **content):
         metadata = {"name": name, "namespace": namespace, "uid": name, **(metadata or {})}
