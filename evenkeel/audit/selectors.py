@@ -106,6 +106,7 @@ def unmatched_selectors(profile: Profile, scope: PolicyScope) -> Iterator[Unmatc
     for selector in found:
         yield selector._replace(is_conclusive=selector.is_conclusive or scope.has_all_of(selector.pattern))
     yield from _of_scope(profile, scope)
+    yield from _of_exclusions(profile, scope)
     yield from _of_node_pools(profile, scope)
 
 
@@ -244,6 +245,16 @@ def _of_scope(profile: Profile, scope: PolicyScope) -> Iterator[UnmatchedSelecto
     has_unmentioned_namespace = not all(matches_any_glob(name, declared) for name in namespaces)
     for selector in _without_match(profile, "scope.include", include, namespaces, "namespace with a workload"):
         yield selector._replace(is_conclusive=has_unmentioned_namespace or not scope.is_partial)
+
+
+def _of_exclusions(profile: Profile, scope: PolicyScope) -> Iterator[UnmatchedSelector]:
+    """Yield the patterns of `scope.exclude` that match no namespace of a cluster. Manifests may lack any."""
+    if scope.is_partial or not all(snapshot.live for snapshot in scope.environments.values()):
+        return
+    names = {obj.name if obj.kind == "Namespace" else obj.namespace for obj in _objects(scope)} - {""}
+    patterns = profile.scope.exclude or ()
+    for selector in _without_match(profile, "scope.exclude", patterns, {*names, *profile.scope.system}, "namespace"):
+        yield selector._replace(is_lenient=True, is_conclusive=True)
 
 
 def _of_node_pools(profile: Profile, scope: PolicyScope) -> Iterator[UnmatchedSelector]:

@@ -19,9 +19,9 @@ from evenkeel.model.software.catalogue import names_data_store, product_of
 from evenkeel.model.software.replication import DATA_PATH, program_state_sign
 from evenkeel.model.software.traits import Trait, has_trait
 
-_SCRATCH_PATH = re.compile(
-    r"^/(etc|dev|proc|sys|(var/)?run)(/|$)|[/._-](te?mp|cache|logs?|conf(ig)?|certs?|secrets?|sock(ets?)?)(/|$)"
-)
+# Source: Filesystem Hierarchy Standard 3.0, which keeps a program's state out of these directories.
+_STATELESS_PATH = re.compile(r"^/(etc|dev|proc|sys|run|tmp|var/(run|tmp|cache|log))(/|$)")
+_SCRATCH_NAME = re.compile(r"[/._-](te?mp|cache|logs?|conf(ig)?|certs?|secrets?|sock(ets?)?)(/|$)")
 _EXECUTABLE = re.compile(r"(?:^|[;&|\n]|\bexec |sh -\w*c )\s*(?:exec )?(?:\S*/)?([\w.-]+)")
 _DIRECTORY_SETTING = "--dir|--data-?dir|--dbpath|PGDATA"
 _NO_SNAPSHOTS = re.compile(r"""--save\s+(''|""|--|$)""")  # of Redis
@@ -86,18 +86,20 @@ class _Directories(NamedTuple):
 
 
 def _directories(workload: Workload, container: Container, is_deleted: bool) -> _Directories:
-    """Return the paths of the volumes that a container can write to, except those for temporary files and the like."""
+    """Return the paths of the volumes in which a container may keep state. One named like scratch space saves none."""
     volumes = {volume.name: volume for _, volume in workload.volumes}
     found = _Directories([], [])
     for mount in container.volume_mounts or ():
         volume, path = volumes.get(mount.name), mount.mount_path
-        if volume is None or mount.read_only or (_SCRATCH_PATH.search(path) and not DATA_PATH.search(path)):
+        if volume is None or mount.read_only or (_STATELESS_PATH.search(path) and not DATA_PATH.search(path)):
             continue
         claim = volume.persistent_volume_claim
         if volume.config_map or volume.secret or volume.projected or volume.downward_api or (claim and claim.read_only):
             continue
-        is_erased = is_deleted and (volume.empty_dir is not None or volume.ephemeral is not None)
-        (found.erased if is_erased else found.kept).append(path)
+        if is_deleted and (volume.empty_dir is not None or volume.ephemeral is not None):
+            found.erased.append(path)
+        elif DATA_PATH.search(path) or not _SCRATCH_NAME.search(path):
+            found.kept.append(path)
     return found
 
 

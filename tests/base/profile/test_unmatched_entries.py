@@ -123,6 +123,15 @@ def test_an_entry_is_wrong_if_only_one_environment_has_its_namespace(load):
 
 
 @pytest.mark.parametrize(
+    ("name", "live", "errors"), [("shop", True, 0), ("kube-*", True, 0), ("shpo", True, 1), ("shpo", False, 0)]
+)
+def test_an_excluded_namespace_must_exist_in_a_cluster(load, name, live, errors):
+    profile = load(f"scope: {{exclude: [{name}]}}")
+    scope = selectors.PolicyScope.of(profile, {"": snapshot(*CLUSTER, live=live)})
+    assert sum(selector.is_conclusive for selector in selectors.unmatched_selectors(profile, scope)) == errors
+
+
+@pytest.mark.parametrize(
     ("pools", "errors"),
     [("{main: {force: true}}", 0), ("{mian: {}}", 1), ("{main: {max_surge: 1}}", 1), ("{main: {}, empty: {}}", 0)],
 )
