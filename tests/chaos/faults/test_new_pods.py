@@ -26,7 +26,6 @@ __all__ = ["deploy", "server"]
 
 pytestmark = pytest.mark.integration
 
-CRASH_AFTER_S = 1.0
 CRASHED = {
     "name": "app",
     "image": "app",
@@ -59,7 +58,7 @@ class Edited:
     def lost(self):
         return len(self.old - self.uids())
 
-    def crash_new_pods(self):
+    def crash_new_pods(self, after_s=1.0):
         def crash():
             seen = {}
             while not self.ended.wait(0.1):
@@ -67,7 +66,7 @@ class Edited:
                     for pod in self.context.app_pods():
                         is_new = pod.ready and not pod.restarts and pod.metadata.uid not in self.old
                         now = time.monotonic()
-                        if is_new and now - seen.setdefault(pod.metadata.uid, now) > CRASH_AFTER_S:
+                        if is_new and now - seen.setdefault(pod.metadata.uid, now) > after_s:
                             path = resource_path("pods", pod.namespace, pod.name, "status")
                             self.context.rest.merge(path, {"status": {"containerStatuses": [CRASHED]}})
 
@@ -109,6 +108,12 @@ def test_a_rollout_stops_at_the_first_crash_and_names_the_config_map(server, dep
     assert (result["verdict"], edited.lost, edited.context.workload().spec) == ("fail", lost, before)
     assert "exited with code 3" in result["reason"]
     assert f"ConfigMap {edited.app.name} was changed" in result["reason"]
+
+
+def test_the_trial_lasts_until_a_liveness_probe_could_have_failed(deploy, edit, request):
+    liveness = {"tcpSocket": {"port": 80}, "initialDelaySeconds": 10, "periodSeconds": 2}
+    edited = edit(deploy("Deployment", liveness)).crash_new_pods(after_s=2 * canary.HEALTHY_S)
+    assert (fail(edited, request, "rolling-update")["verdict"], edited.lost) == ("fail", 0)
 
 
 def test_a_held_rollout_goes_on_once_a_new_pod_has_stayed_healthy(deploy, edit, request):

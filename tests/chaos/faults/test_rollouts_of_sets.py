@@ -88,11 +88,11 @@ def deploy(
         kubeconfig=str(tmp_path / "kubeconfig"), profile="lab", context_named_by_user=True, allow_disruption=True
     )
 
-    def create(kind: str, **spec: Any) -> Settings:
+    def create(kind: str, liveness: dict[str, Any] | None = None, **spec: Any) -> Settings:
         name = f"app-{secrets.token_hex(4)}"
         app = f"{kind}/default/{name}"
         container = {"name": "app", "image": "app", "envFrom": [{"configMapRef": {"name": name, "optional": True}}]}
-        pod = {"containers": [container], "tolerations": [{"operator": "Exists"}]}
+        pod = {"containers": [container | {"livenessProbe": liveness}], "tolerations": [{"operator": "Exists"}]}
         spec["template"] = {"metadata": {"labels": {"app": name}}, "spec": pod}
         spec |= {"replicas": 3, "selector": {"matchLabels": {"app": name}}}
         workload = json.dumps({"apiVersion": "apps/v1", "kind": kind, "metadata": {"name": name}, "spec": spec})

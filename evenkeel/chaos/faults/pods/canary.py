@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection
 
 from evenkeel.base import progress
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.context.container_starts import until_liveness_verdict_s
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.pods import app_pods, crashes, rollback_progress
 from evenkeel.chaos.result import parse_timestamp
@@ -22,6 +23,7 @@ from evenkeel.kube.rest import Rest
 NODE_PERMISSIONS = (Permission("create", "pods/eviction"), Permission("list", "poddisruptionbudgets", "policy"))
 """What a fault on nodes needs in order to replace a pod of any namespace."""
 HEALTHY_S = 20
+MAX_HEALTHY_S = 100
 POLL_S = 0.5
 STARTED = time.time()  # an older pod shows nothing about the pods that would start now
 
@@ -40,7 +42,7 @@ def has_succeeded(context: ExperimentContext) -> bool:
         return canary is not None
     others = {pod.metadata.uid for pod in pods} - {canary.metadata.uid}
     # A container that has restarted before, perhaps through an earlier fault, must only stay Ready from now on.
-    return watch(context, others, timeout_s=2 * HEALTHY_S, ready_s=_ready_s(canary), restarts=canary.restarts)
+    return watch(context, others, timeout_s=HEALTHY_S, ready_s=_ready_s(canary), restarts=canary.restarts)
 
 
 def replace(context: ExperimentContext, pod: Pod, delete: Callable[[Rest, Pod], None] = overlap.delete_pod) -> None:
@@ -63,7 +65,7 @@ def require(context: ExperimentContext, old: Collection[str], timeout_s: float) 
     """Raise `NewPodError` unless a pod whose UID is not in `old` stays healthy within `timeout_s`."""
     if not watch(context, old, timeout_s=timeout_s):
         raise crashes.NewPodError(
-            f"no new pod of {context.app} has stayed Ready for {HEALTHY_S} s, so the others were kept; see its events"
+            f"no new pod of {context.app} has stayed Ready, so the others were kept; see its events"
         )
 
 
@@ -76,13 +78,15 @@ def watch(
     restarts: int = 0,
     is_expected: Callable[[], bool] = lambda: True,
 ) -> bool:
-    """Return whether a pod whose UID is not in `old` stays Ready for `HEALTHY_S`, of which `ready_s` have passed.
+    """Return whether a pod whose UID is not in `old` stays Ready for its `trial_s`, of which `ready_s` have passed.
 
-    The wait also ends when such a pod no longer `is_expected`. Raises `NewPodError` at a crash beyond its `restarts`.
+    It has `timeout_s` to become Ready. The wait also ends when such a pod no longer `is_expected`. Raises `NewPodError`
+    at a crash beyond its `restarts`.
     """
-    progress.report(f"waiting until a new pod of {context.app} has stayed healthy for {HEALTHY_S} s")
+    progress.report(f"waiting until a new pod of {context.app} has stayed healthy")
+    deadline = time.monotonic() + timeout_s
     ready_since: dict[str, float] = {}
-    for attempt in attempts(timeout_s, POLL_S):
+    for attempt in attempts(timeout_s + MAX_HEALTHY_S, POLL_S):
         context.checkpoint()
         pods = context.app_pods()
         new = [pod for pod in pods if pod.metadata.uid not in old]
@@ -90,16 +94,21 @@ def watch(
         crashes.raise_if_crashed(context.rest, pods, {*old, *recovered})
         since = time.monotonic() - (ready_s if attempt == 1 else 0.0)
         ready_since = {uid: ready_since.get(uid, since) for uid in recovered}
-        if time.monotonic() - min(ready_since.values(), default=math.inf) >= HEALTHY_S:
+        if any(time.monotonic() - ready_since.get(pod.metadata.uid, math.inf) >= trial_s(pod) for pod in new):
             return True
-        if not is_expected():
+        if not is_expected() or (not ready_since and time.monotonic() > deadline):
             break
     return False
 
 
 def has_stayed_healthy(pod: Pod) -> bool:
-    """Return whether `pod` has been Ready for `HEALTHY_S`."""
-    return pod.ready and _ready_s(pod) >= HEALTHY_S
+    """Return whether `pod` has been Ready for its `trial_s`."""
+    return pod.ready and _ready_s(pod) >= trial_s(pod)
+
+
+def trial_s(pod: Pod) -> float:
+    """Return how long a Ready pod must stay so: until a liveness probe that fails would have restarted it."""
+    return min(max(HEALTHY_S, until_liveness_verdict_s(pod, time.time() - _ready_s(pod))), MAX_HEALTHY_S)
 
 
 def _is_older_than_run(pod: Pod) -> bool:

@@ -13,7 +13,7 @@ from evenkeel.kube.rest import Rest, retry_on_conflict
 from evenkeel.kube.snapshot.views.rollout import deployment_bounds
 
 JSON_PATCH = "application/json-patch+json"
-HOLD_S = canary.HEALTHY_S + 9
+HOLD_S = canary.MAX_HEALTHY_S + 9
 """The `minReadySeconds` that holds a rollout at its first pods. The value is unusual, so that it is known as ours."""
 
 Template = dict[str, Any]
