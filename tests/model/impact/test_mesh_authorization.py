@@ -36,6 +36,14 @@ def authorization(action="ALLOW", *rules, **spec):
     return shop_object("AuthorizationPolicy", action.lower(), ISTIO, spec={"action": action, "rules": [*rules], **spec})
 
 
+def networking(kind, **spec):
+    return shop_object(kind, "web", "networking.istio.io/v1alpha3", spec=spec)
+
+
+def by_locality(**setting):
+    return {"loadBalancer": {"localityLbSetting": setting}}
+
+
 def source(**fields):
     return {"from": [{"source": fields}]}
 
@@ -71,6 +79,13 @@ OF_WEB = {"selector": {"matchLabels": {"app": "web"}}}
         (within("istio-system", authorization("DENY", {})), "?"),
         (within("other", authorization("DENY", {})), "up"),
         (authorization("AUDIT", {}), "up"),
+        (authorization("CUSTOM", {}, provider={"name": "unknown"}), "?"),
+        (networking("EnvoyFilter", configPatches=[{"match": {"context": "SIDECAR_INBOUND"}}]), "?"),
+        (networking("EnvoyFilter", configPatches=[{"match": {"context": "GATEWAY"}}]), "up"),
+        (networking("EnvoyFilter", configPatches=[{}], workloadSelector={"labels": {"app": "other"}}), "up"),
+        (networking("VirtualService", hosts=["web"], http=[{"directResponse": {"status": 503}}]), "?"),
+        (networking("DestinationRule", host="web", trafficPolicy=by_locality(distribute=[{"to": {"a": 100}}])), "?"),
+        (networking("DestinationRule", host="web", trafficPolicy=by_locality(enabled=True)), "up"),
         (authorization("ALLOW"), "?"),
         (within("istio-system", authorization("ALLOW")), "?"),
         (authorization("ALLOW", {}), "up"),
@@ -226,6 +241,7 @@ def test_a_policy_is_doubted_in_a_cluster_and_in_its_snapshot(read_cluster, tmp_
     [
         ("istio-proxy", {}, "up"),
         ("istio-proxy", {"forbidden": "authorizationpolicies"}, "?"),
+        ("istio-proxy", {"namespace": "shop"}, "?"),
         ("linkerd-proxy", {"forbidden": "namespaces"}, "?"),
         ("linkerd-proxy", {"forbidden": "serviceintentions"}, "up"),
         ("linkerd-proxy", {"namespace": "shop"}, "up"),

@@ -43,18 +43,23 @@ def _istio_edges(inventory: Inventory) -> Iterator[Edge]:
 
     Source: Istio documentation, "External Authorization".
     """
-    policies = [policy for policy in inventory.snapshot.list_objects(AuthorizationPolicy) if policy.typed_spec.provider]
-    providers = dict(_extension_providers(inventory)) if policies else {}
-    for policy in policies:
-        provider = providers.get(text(policy.typed_spec.provider, "name"), {})
-        authorizer = _service(inventory, text(provider, "service").rpartition("/")[2], policy.namespace)
-        if authorizer is None or policy.typed_spec.target_ref or policy.typed_spec.target_refs:
-            continue
+    for policy, provider, authorizer in known_authorizers(inventory):
         strength = Strength.SOFT if get_nested(provider, "failOpen") is True else Strength.INFERRED
         labels = policy.typed_spec.selector.match_labels if policy.typed_spec.selector else None
         for component in inventory.with_labels(policy.namespace, labels or {}):
             if not component.is_behind(authorizer):
                 yield Edge(component.reference, authorizer.reference, strength, f"{policy.reference}: spec.provider")
+
+
+def known_authorizers(inventory: Inventory) -> Iterator[tuple[AuthorizationPolicy, dict[str, Any], Service]]:
+    """Yield each CUSTOM policy for which the input shows the pods and the authorizer, with the provider's settings."""
+    policies = [policy for policy in inventory.snapshot.list_objects(AuthorizationPolicy) if policy.typed_spec.provider]
+    providers = dict(_extension_providers(inventory)) if policies else {}
+    for policy in policies:
+        provider = providers.get(text(policy.typed_spec.provider, "name"), {})
+        authorizer = _service(inventory, text(provider, "service").rpartition("/")[2], policy.namespace)
+        if authorizer is not None and not (policy.typed_spec.target_ref or policy.typed_spec.target_refs):
+            yield policy, provider, authorizer
 
 
 def _extension_providers(inventory: Inventory) -> Iterator[tuple[str, dict[str, Any]]]:

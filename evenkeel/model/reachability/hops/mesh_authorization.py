@@ -17,7 +17,14 @@ from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Namespace
 from evenkeel.kube.objects.gateway_api import Route
-from evenkeel.kube.objects.istio import AuthorizationPolicy, AuthorizationRule, Source, VirtualService
+from evenkeel.kube.objects.istio import (
+    AuthorizationPolicy,
+    AuthorizationRule,
+    EnvoyFilter,
+    HTTPRoute,
+    Source,
+    VirtualService,
+)
 from evenkeel.kube.objects.meshes import (
     MESH_POLICIES,
     LinkerdServer,
@@ -26,7 +33,8 @@ from evenkeel.kube.objects.meshes import (
     TrafficPermission,
 )
 from evenkeel.kube.snapshot.snapshot import Snapshot
-from evenkeel.kube.unstructured import mapping, text, texts
+from evenkeel.kube.unstructured import mapping, mappings, text, texts
+from evenkeel.model.dependencies.detectors.external_authorization import known_authorizers
 from evenkeel.model.dependencies.inventory import Component, Inventory, inventory_of
 from evenkeel.model.reachability.hops.mesh_clients import blocking_setting
 from evenkeel.model.reachability.hops.mutual_tls import is_in_mesh, may_be_in_mesh, root_namespaces
@@ -63,6 +71,7 @@ def check_request(snapshot: Snapshot, request: Request) -> Iterator[Break]:
     for server in (component for component in inventory.behind(request.service) if component.serves):
         blocker = snapshot.derive(_aborting_routes).get(request.service.reference)
         blocker = blocker or _of_other_mesh(inventory, others, server) or blocking_setting(inventory, request, server)
+        blocker = blocker or _envoy_filter(inventory, server)
         if blocker is None and has_istio:
             blocker = _at_server(snapshot, request, server) or _at_proxy(snapshot, request)
         what = "may make the mesh reject"
@@ -86,10 +95,25 @@ def _aborting_routes(snapshot: Snapshot) -> dict[str, Object]:
         service.reference: virtual
         for virtual in inventory.snapshot.list_objects(VirtualService)
         for route in virtual.typed_spec.http or ()
-        if mapping(route.fault, "abort")
-        for entry in route.route or ()
-        if (service := inventory.services.resolve(entry.destination.host, virtual.namespace))
+        for host in _aborted_hosts(virtual, route)
+        if (service := inventory.services.resolve(host, virtual.namespace))
     }
+
+
+def _aborted_hosts(virtual: VirtualService, route: HTTPRoute) -> Sequence[str]:
+    if route.direct_response is not None and not route.match:  # no request reaches a pod
+        return virtual.typed_spec.hosts or ()
+    return [entry.destination.host for entry in route.route or ()] if mapping(route.fault, "abort") else ()
+
+
+def _envoy_filter(inventory: Inventory, server: Component) -> EnvoyFilter | None:
+    """Return a filter for the proxies of the server's pods. It may do anything to their requests."""
+    for found in inventory.snapshot.list_objects(EnvoyFilter):
+        labels = {key: str(value) for key, value in mapping(found.spec, "workloadSelector.labels").items()}
+        contexts = {text(patch, "match.context") for patch in mappings(found.spec, "configPatches")}
+        if contexts - {"GATEWAY"} and _reaches(inventory, found, labels, server):
+            return found
+    return None
 
 
 def _other_policies(snapshot: Snapshot) -> list[Object]:
@@ -99,7 +123,7 @@ def _other_policies(snapshot: Snapshot) -> list[Object]:
 def _unread_kind(snapshot: Snapshot, server: Component) -> type[Object] | None:
     """Return a kind of policy that the mesh of the server's pods enforces, and that was not read completely."""
     known = snapshot.derive(inventory_of).snapshot
-    if AuthorizationPolicy in snapshot.unreadable and is_in_mesh(known, server):
+    if (AuthorizationPolicy in snapshot.unreadable or snapshot.unread_namespaces) and is_in_mesh(known, server):
         return AuthorizationPolicy
     for model, proxies in _PROXIES.items():
         if model in snapshot.unreadable or (model in _MESH_WIDE and snapshot.unread_namespaces):
@@ -123,11 +147,14 @@ def _of_other_mesh(inventory: Inventory, policies: Sequence[Object], server: Com
 
 
 def _enforced_policies(snapshot: Snapshot) -> list[AuthorizationPolicy]:
-    """Return the policies that allow or deny. An external authorizer (CUSTOM) counts as a dependency instead."""
+    """Return the policies that may reject a request. A known external authorizer counts as a dependency instead."""
+    inventory = snapshot.derive(inventory_of)
+    dependencies = {policy.key for policy, _, _ in known_authorizers(inventory)}
     return [
         policy
-        for policy in snapshot.derive(inventory_of).snapshot.list_objects(AuthorizationPolicy)
-        if policy.typed_spec.action in ("ALLOW", "DENY") and policy.annotations.get("istio.io/dry-run") != "true"
+        for policy in inventory.snapshot.list_objects(AuthorizationPolicy)
+        if policy.typed_spec.action != "AUDIT" and policy.annotations.get("istio.io/dry-run") != "true"
+        if policy.key not in dependencies
     ]
 
 
@@ -179,9 +206,12 @@ def _targets(policy: AuthorizationPolicy) -> list[tuple[str, str]]:
 
 
 def _selects(inventory: Inventory, policy: AuthorizationPolicy, pods: Component) -> bool:
-    labels = _labels(policy)
+    return not _targets(policy) and _reaches(inventory, policy, _labels(policy), pods)
+
+
+def _reaches(inventory: Inventory, policy: Object, labels: dict[str, str], pods: Component) -> bool:
     is_in_reach = policy.namespace == pods.namespace or policy.unplaced or pods.object.unplaced
-    if _targets(policy) or not (is_in_reach or policy.namespace in root_namespaces(inventory)):
+    if not (is_in_reach or policy.namespace in root_namespaces(inventory)):
         return False
     return (not labels or selectors.matches_map(labels, pods.pod_labels)) and may_be_in_mesh(inventory.snapshot, pods)
 
@@ -212,14 +242,14 @@ def _meshed_identities(snapshot: Snapshot) -> set[_Identity | None]:
 def _blocker(
     policies: Sequence[AuthorizationPolicy], client: _Identity | None, ports: set[str]
 ) -> AuthorizationPolicy | None:
-    """Return a DENY policy that may match, or else an ALLOW policy if none of those matches for certain."""
+    """Return a DENY or CUSTOM policy that may match, or else an ALLOW policy if none of those matches for certain."""
 
     def match(policy: AuthorizationPolicy) -> Match:
         rules = policy.typed_spec.rules or ()
         return max((_match_rule(rule, policy.namespace, client, ports) for rule in rules), default=Match.NO)
 
     allowing = [policy for policy in policies if policy.typed_spec.action == "ALLOW"]
-    if denying := next((p for p in policies if p.typed_spec.action == "DENY" and match(p) is not Match.NO), None):
+    if denying := next((p for p in policies if p.typed_spec.action != "ALLOW" and match(p) is not Match.NO), None):
         return denying
     return allowing[0] if allowing and max(map(match, allowing)) is not Match.YES else None
 

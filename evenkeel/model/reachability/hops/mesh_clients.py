@@ -9,7 +9,7 @@ from fnmatch import fnmatchcase
 
 from evenkeel.kube import selectors
 from evenkeel.kube.objects.base import Object
-from evenkeel.kube.objects.istio import DestinationRule, Sidecar
+from evenkeel.kube.objects.istio import DestinationRule, Policy, Sidecar
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.unstructured import get_nested, mapping, mappings, text, texts
 from evenkeel.model.dependencies.inventory import Component, Inventory
@@ -21,6 +21,9 @@ def blocking_setting(inventory: Inventory, request: Request, server: Component) 
     """Return a DestinationRule or a Sidecar that may keep the request from the server's pods."""
     known = inventory.snapshot
     rules, sidecars = known.list_objects(DestinationRule), known.list_objects(Sidecar)
+    for rule in filter(_fixes_localities, rules):
+        if _names(inventory, rule.typed_spec.host, rule.namespace, request.service):
+            return rule
     if request.origin not in (Origin.CALLER, Origin.PROXY) or not (rules or sidecars):
         return None
     is_strict = may_be_in_mesh(known, server) and any(strict_policy(inventory, server, port) for port in request.ports)
@@ -37,11 +40,20 @@ def blocking_setting(inventory: Inventory, request: Request, server: Component) 
     return None
 
 
-def _replaces_mutual_tls(rule: DestinationRule) -> bool:
+def _policies(rule: DestinationRule) -> list[Policy]:
     spec = rule.typed_spec
     policies = filter(None, (spec.traffic_policy, *(subset.traffic_policy for subset in spec.subsets or ())))
-    settings = (part.tls for policy in policies for part in (policy, *(policy.port_level_settings or ())))
-    return any(tls is not None and tls.get("mode") != "ISTIO_MUTUAL" for tls in settings)
+    return [part for policy in policies for part in (policy, *(policy.port_level_settings or ()))]
+
+
+def _replaces_mutual_tls(rule: DestinationRule) -> bool:
+    return any(policy.tls is not None and policy.tls.get("mode") != "ISTIO_MUTUAL" for policy in _policies(rule))
+
+
+def _fixes_localities(rule: DestinationRule) -> bool:
+    """Return whether the rule lists the zones that get requests. The pods in other zones then get none."""
+    settings = (policy.load_balancer.locality_lb_setting for policy in _policies(rule) if policy.load_balancer)
+    return any(setting.get("distribute") and setting.get("enabled") is not False for setting in settings if setting)
 
 
 def _names(inventory: Inventory, host: str, namespace: str, service: Service) -> bool:
