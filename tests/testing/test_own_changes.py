@@ -623,6 +623,8 @@ def test_no_consent_permits_a_patch_that_deletes_volumes(
         ("pvc/data", {"spec": {"resources": {"requests": {"storage": "2Gi"}}}}, "can't shrink again"),
         ("service/data", {"spec": {"type": "ClusterIP"}}, "spec.type may release"),
         ("sts/data", {"spec": {"replicas": 2}}, "second writer of claim data"),
+        ("hpa/data", {"spec": {"maxReplicas": 2}}, "second writer of claim data"),
+        ("sts/data", {"spec": {"revisionHistoryLimit": 0}}, "may delete its old revisions"),
     ],
 )
 def test_no_consent_permits_a_patch_that_does_lasting_damage(shop, accepting, name, patch, reason):
@@ -635,6 +637,8 @@ def test_no_consent_permits_a_patch_that_does_lasting_damage(shop, accepting, na
     shop.create("services", "data", spec={"type": "NodePort", "ports": [{"port": 80}]})
     spec = CONTAINERS | {"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]}
     shop.create("apps/v1/statefulsets", "data", spec=DB | {"replicas": 0, "template": DB["template"] | {"spec": spec}})
+    target = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "data"}
+    shop.create("autoscaling/v2/horizontalpodautoscalers", "data", spec={"scaleTargetRef": target, "maxReplicas": 1})
     with (
         pytest.raises(Failed, match=reason),
         accepting.patched(name.replace("/", f"/{shop.namespace}/"), patch, app=shop.app),

@@ -81,6 +81,8 @@ def _errors(profile: Profile) -> Iterator[tuple[str, str]]:
         if problem := _unknown_fault(test, _OF_LOAD_TESTS):
             yield f"budgets.{test}", f"budgets: {problem}"
             continue
+        if not limits:
+            yield f"budgets.{test}", f"budgets: {test} limits nothing; add a limit such as `app: 10`, or remove it"
         for name in sorted(limits.keys() - (known := limits_of(test))):
             yield f"budgets.{test}.{name}", f"budgets: {test} has no limit {name!r}{did_you_mean(name, known)}"
     for fault in profile.inside_by_fault if "inside_by_fault" in written else ():

@@ -173,6 +173,10 @@ class Fault(ABC):
         """Whether the fault leaves nodes and the control plane alone, so that their health need not be checked."""
         return self.requirements.namespaced or self.disruption.only_pods
 
+    def rolled_out(self, context: ExperimentContext) -> list[ExperimentContext]:
+        """Return a context for each application that gets a new revision, if the fault does nothing else."""
+        return []
+
     @abstractmethod
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return the victim for one of `targets`, without changing the cluster.

@@ -12,6 +12,7 @@ from enum import IntEnum
 from pathlib import PurePosixPath
 from typing import NamedTuple
 
+from evenkeel.kube.node_matching import pinned_node
 from evenkeel.kube.objects.pod import Container
 from evenkeel.kube.snapshot.views.software import is_idle, program_name
 from evenkeel.kube.snapshot.views.workloads import Workload
@@ -55,7 +56,7 @@ def _at_risk(workload: Workload, is_deleted: bool) -> Iterator[Data]:
     directories = [_directories(workload, container, is_deleted) for container in containers]
     erased = [path for of_container in directories for path in of_container.erased]
     for path in filter(DATA_PATH.search, erased):
-        yield Data(Loss.SOME_PODS, f"{path} is deleted with the pod")
+        yield Data(Loss.SOME_PODS, f"{path} is lost with the pod")
 
     stores = list(map(_store, containers))
     saved = {store for store, of_container in zip(stores, directories, strict=True) if of_container.kept}
@@ -73,7 +74,7 @@ def _at_risk(workload: Workload, is_deleted: bool) -> Iterator[Data]:
     if sign := program_state_sign(workload):
         yield Data(Loss.SOME_PODS if sign.per_pod else Loss.ALL_PODS, sign.description)
     if erased:
-        yield Data(Loss.ALL_PODS, f"{erased[0]} is deleted with the pod")
+        yield Data(Loss.ALL_PODS, f"{erased[0]} is lost with the pod")
     if workload.kind == "StatefulSet":
         yield Data(Loss.ALL_PODS_AT_ONCE, "its pods have identities, but no persistent volume")
     if workload.kind != "DaemonSet":  # whose pods come and go with the nodes
@@ -88,6 +89,7 @@ class _Directories(NamedTuple):
 def _directories(workload: Workload, container: Container, is_deleted: bool) -> _Directories:
     """Return the paths of the volumes in which a container may keep state. One named like scratch space saves none."""
     volumes = {volume.name: volume for _, volume in workload.volumes}
+    may_move = workload.kind != "DaemonSet" and not pinned_node(workload.spec)
     found = _Directories([], [])
     for mount in container.volume_mounts or ():
         volume, path = volumes.get(mount.name), mount.mount_path
@@ -96,7 +98,8 @@ def _directories(workload: Workload, container: Container, is_deleted: bool) -> 
         claim = volume.persistent_volume_claim
         if volume.config_map or volume.secret or volume.projected or volume.downward_api or (claim and claim.read_only):
             continue
-        if is_deleted and (volume.empty_dir is not None or volume.ephemeral is not None):
+        is_left_behind = may_move and volume.host_path is not None
+        if is_deleted and (volume.empty_dir is not None or volume.ephemeral is not None or is_left_behind):
             found.erased.append(path)
         elif DATA_PATH.search(path) or not _SCRATCH_NAME.search(path):
             found.kept.append(path)

@@ -82,7 +82,8 @@ def allowed_outage(
        request may fail unless the user has written that entry.
 
     `event` is a scenario, the id of a fault or of a load test, or empty if the cause is unknown. `is_replicated`
-    says that the event hits the service's own pods, and that it has several.
+    says that the event hits the service's own pods, and that it has several. For a fault without a scenario, such as a
+    user's file, it also says that the event is a rollout.
     """
     if override_s is not None:
         return OutageLimit(override_s, "max_outage_s")
@@ -97,7 +98,7 @@ def allowed_outage(
             return OutageLimit(tier.max_outage_s, f"max_outage of the tier {service.tier}")
     fault, target = _budget_key(profile, event, scenario, service)
     setting = profile.budget_by_default(fault, target) if fault else "recovery_budget_s"
-    is_lossless = scenario is Scenario.ROLLOUT and is_replicated and not _is_set_by_user(profile, fault, target)
+    is_lossless = is_replicated and scenario in (Scenario.ROLLOUT, None) and not _is_set_by_user(profile, fault, target)
     return OutageLimit(profile.budget(fault, target), setting, is_lossless)
 
 

@@ -37,6 +37,7 @@ def load(tmp_path):
     [
         ("budgets: {pod-kill: {app: 1}}", "F-01"),
         ("budgets: {F-1: {app: 1}}", "F-01"),
+        ("budgets: {F-26: {}}", "app"),
         ("budgets: {F-01: {ap: 1}}", "app"),
         ("budgets: {F-01: {takeover: 1}}", "replacement-ready"),
         ("budgets: {F-27: {postgres: 1}}", "postgresql"),

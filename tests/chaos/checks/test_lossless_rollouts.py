@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 import yaml
 
@@ -14,12 +16,16 @@ from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic.outages import Period
 from evenkeel.chaos.clients.traffic.recording import LocustRecording, LocustRun, Request, Status
 from evenkeel.chaos.context.application import parse
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.faults.files import custom
 from evenkeel.chaos.history.fault_times import Clock
+from tests.chaos import own_files
 from tests.chaos.prove.trials import END, Failing, requests
 
 WEB = "shop/web"
 [APP] = parse(WEB)
 LOSSY, SOUND = requests(WEB, Failing(3, 4), kind="app"), requests(WEB, kind="app")
+ROLLOUT = own_files.python("chaosk8s.deployment.actions.rollout_deployment", ns="shop", name="web")
 TIMESTAMP = Clock().format_timestamp
 
 
@@ -80,3 +86,17 @@ def test_every_client_judges_a_rollout_alike(load, fails, text, is_failure):
 )
 def test_the_usual_limit_applies_otherwise(load, fails, other):
     assert not fails(load(""), LOSSY, other)
+
+
+@pytest.mark.parametrize("fails", [probe_fails, locust_fails])
+def test_a_rollout_from_a_users_file_is_judged_alike(load, fails):
+    assert (fails(load(""), LOSSY, limits("custom")), fails(load(""), LOSSY, limits("custom", ()))) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("method", "expected"), [([ROLLOUT], [str(APP)]), ([ROLLOUT, own_files.terminate(ns="shop")], []), ([], [])]
+)
+def test_a_file_is_a_rollout_if_it_does_nothing_else(tmp_path, method, expected):
+    _, fault = custom.read(Path(own_files.write(tmp_path, method=method)))
+    context = ExperimentContext(None, None, [APP, *parse("shop/api")])
+    assert [each.app for each in fault.rolled_out(context)] == expected

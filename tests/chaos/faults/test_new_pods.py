@@ -20,6 +20,7 @@ from evenkeel.chaos.prove import health
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError
 from evenkeel.kube.rest import RestError, resource_path
 from evenkeel.testing import Chaos
+from tests.chaos import own_files
 from tests.chaos.faults.test_rollouts_of_sets import administrator, deploy, server
 
 __all__ = ["deploy", "server"]
@@ -134,6 +135,24 @@ def test_a_kill_of_several_pods_costs_only_one(deploy, edit, request):
 def test_a_kill_fails_when_the_replacement_crashes(deploy, edit, request):
     edited = edit(deploy("Deployment")).crash_new_pods()
     assert (fail(edited, request, "pod-kill")["verdict"], edited.lost) == ("fail", 1)
+
+
+def kill_in_a_file(edited, folder, **arguments):
+    step = own_files.terminate(ns="default", **arguments)
+    return runner.run(own_files.write(folder, method=[step]), replace(edited.settings, accept_outage=True))
+
+
+def test_a_users_file_fails_when_the_replacement_crashes(deploy, edit, tmp_path):
+    edited = edit(deploy("Deployment")).crash_new_pods(after_s=0)
+    result = kill_in_a_file(edited, tmp_path, label_selector=f"app={edited.app.name}")
+    assert (result.verdict, edited.lost, "exited with code 3" in result.reason) == ("fail", 1, True)
+
+
+def test_a_fault_does_not_run_if_the_trial_has_used_up_one_of_its_victims(deploy, edit, tmp_path):
+    edited = edit(deploy("Deployment"))
+    names = "|".join(pod.name for pod in edited.context.app_pods()[:2])
+    result = kill_in_a_file(edited, tmp_path, name_pattern=names, all=True)
+    assert (result.verdict, edited.lost, "fewer pods" in result.reason) == ("unknown", 1, True)
 
 
 def test_a_second_kill_waits_for_the_replacement_from_the_first(server, deploy, edit, request, monkeypatch):

@@ -23,6 +23,8 @@ from tests.chaos.own_files import python, shell, terminate
 NAMESPACE = "/api/v1/namespaces/reference"
 EMPTY_DIR = {"emptyDir": {}}
 CLAIM = {"persistentVolumeClaim": {"claimName": "data"}}
+HOST_PATH = {"hostPath": {"path": "/mnt/data"}}
+PINNED = {"nodeSelector": {"kubernetes.io/hostname": "worker-1"}}
 ERASES = [Harm.ERASES_DATA]
 
 
@@ -145,6 +147,10 @@ MESHED = with_sidecar(program(), program("istio/proxyv2", {"/var/lib/istio/data"
         (POSTGRES, 1, "ReplicaSet", kill, True),
         (POSTGRES, 1, "ReplicaSet", restart, False),
         (ON_CLAIM, 1, "StatefulSet", kill, False),
+        (program(volumes={"/data": HOST_PATH}), 1, "StatefulSet", kill, True),
+        (program(volumes={"/data": HOST_PATH}), 1, "StatefulSet", restart, False),
+        (program(volumes={"/data": HOST_PATH}) | PINNED, 1, "StatefulSet", kill, False),
+        (program(volumes={"/data": HOST_PATH}), 1, "DaemonSet", kill, False),
         (program("postgres", {"/backup": CLAIM, "/var/lib/postgresql": EMPTY_DIR}), 1, "StatefulSet", kill, True),
         (program("postgres", {"/b": CLAIM}, env=[{"name": "PGDATA", "value": "/pg"}]), 1, "StatefulSet", kill, True),
         (with_sidecar(program(volumes={"/srv": CLAIM}), program("redis")), 1, "StatefulSet", kill, True),
@@ -399,9 +405,12 @@ EDIT = action("crd.patch_custom_object", group="apps", version="v1", plural="dep
             False,
         ),
         ([action("networking.deny_all_egress")], [action("networking.remove_deny_all_egress")], False),
+        ([action("networking.deny_all_egress")], [], True),
+        ([action("networking.deny_all_egress")], [action("networking.remove_deny_all_ingress")], True),
+        ([action("networking.deny_all_egress"), action("networking.remove_deny_all_egress")], [], True),
     ],
 )
-def test_a_users_file_deletes_only_what_it_has_created(api, settings, tmp_path, method, rollbacks, is_refused):
+def test_a_users_file_deletes_exactly_what_it_has_created(api, settings, tmp_path, method, rollbacks, is_refused):
     api.objects[NAMESPACE] = {"metadata": {"name": "reference"}}
     file = own_files.write(tmp_path, method=method, rollbacks=rollbacks)
     assert [refusal.harm for refusal in refusals_of(file, settings)] == ([Harm.ONE_WAY_CHANGE] if is_refused else [])

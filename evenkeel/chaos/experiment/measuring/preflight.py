@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from evenkeel.base.result.matrix import Scenario
 from evenkeel.chaos.clients.probes import client, user_probes
 from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
-from evenkeel.chaos.context.experiment_context import desired_replicas, targeted
+from evenkeel.chaos.context.experiment_context import desired_replicas
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import clients, service_names, services
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
@@ -15,7 +14,6 @@ from evenkeel.chaos.experiment.steps.preparation import NotStartedError, request
 from evenkeel.chaos.safety import preflight, run_namespace
 from evenkeel.kube.artifacts.tools import ArtifactError
 from evenkeel.kube.rest import RestError
-from evenkeel.model.impact.outage_limit import fault_of
 
 
 def check(run: ExperimentRun, measurement: Measurement) -> None:
@@ -28,9 +26,8 @@ def check(run: ExperimentRun, measurement: Measurement) -> None:
         if refusals := _define_probes(run, measurement):
             raise preflight.RefusedError(refusals)
         measurement.service_names = service_names.read(run.context, run.settings, run.profile)
-        if run.fault.id == fault_of(Scenario.ROLLOUT):
-            replicated = (target for target in targeted(run.context) if desired_replicas(target.workload()) > 1)
-            measurement.replicated = frozenset(target.app for target in replicated)
+        updated = run.fault.rolled_out(run.context)
+        measurement.replicated = frozenset(each.app for each in updated if desired_replicas(each.workload()) > 1)
         traffic_preflight.check(run.settings)
     except RestError as error:
         raise request_failed(run, error) from error

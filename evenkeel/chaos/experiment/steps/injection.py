@@ -87,9 +87,12 @@ def prepare(run: ExperimentRun) -> None:
     fault = run.fault
     victim = selection.select(run.context, fault)
     _accept(run, victim)
-    if _has_replaced_a_pod(run):
+    if at_stake := _try_new_pods(run):
         victim = selection.select(run.context, fault)
         _accept(run, victim)
+        if not run.disrupted_nodes and new_pods.pods_at_stake(run) < at_stake:
+            observed = "would hit fewer pods, because one was replaced to see that new pods work"
+            raise RefusedError([Refusal(str(victim), observed, "select the pods by their labels")])
     run.injection.hit = _applications_hit(run.context, victim)
     for service in run.injection.blast_radius:
         progress.report(f"accepted outage: {service}")
@@ -106,7 +109,7 @@ def prepare(run: ExperimentRun) -> None:
         context.cluster.connect_nodes(victim.nodes)  # before the baseline, so that no pod has to start within the fault
 
 
-def _has_replaced_a_pod(run: ExperimentRun) -> bool:
+def _try_new_pods(run: ExperimentRun) -> float:
     try:
         return new_pods.try_first(run)
     except NewPodError as error:

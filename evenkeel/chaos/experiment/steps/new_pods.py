@@ -25,14 +25,14 @@ _ENDING = (Effect.RESTARTED, Effect.STOPPED, Effect.DELETED)
 _NOT_REPLACED = ("Job", "Node")
 
 
-def try_first(run: ExperimentRun) -> bool:
+def try_first(run: ExperimentRun) -> float:
     """See a new pod stay healthy in each workload of which the fault would give up several healthy pods.
 
     Where the fault takes only one, this waits for a young pod of an application, such as an earlier replacement.
-    Return whether a pod had to be replaced. Raises what `canary.replace` raises.
+    Return 0 if no pod had to be replaced, and else the earlier `pods_at_stake`. Raises what `canary.replace` raises.
     """
     if run.context.cluster.disposable or run.fault.tries_new_pods:
-        return False
+        return 0
     context = run.context.with_guard(run.active_session.guard.check, run.monitor.change)
     hit = _pods_given_up(context, run.injection.footprints)
 
@@ -53,7 +53,12 @@ def try_first(run: ExperimentRun) -> bool:
         canary.replace(context.about(app), pod, eviction.evict if run.disrupted_nodes else overlap.delete_pod)
         return True
 
-    return any(run_concurrently(try_one, list(hit)).values())
+    return sum(most for _, most in hit.values()) if any(run_concurrently(try_one, list(hit)).values()) else 0
+
+
+def pods_at_stake(run: ExperimentRun) -> float:
+    """Return how many Ready pods the fault ends at most. Raises `RestError`."""
+    return sum(most for _, most in _pods_given_up(run.context, run.injection.footprints).values())
 
 
 def _pods_given_up(

@@ -312,7 +312,8 @@ def needs_cluster(context: ExperimentContext, fault: Fault) -> bool:
 def beyond_namespace(context: ExperimentContext, fault: Fault) -> str:
     """Return why the experiment would leave the namespace that the run is confined to; empty if it would not."""
     if needs_cluster(context, fault):
-        return f"refused: this run is confined to {context.cluster.confined_to}, and {fault.id} {NEEDS_CLUSTER}"
+        confined = f"this run is confined to {context.cluster.confined_to}"
+        return f"refused: {confined}, and {fault.id} {NEEDS_CLUSTER}; leave out --namespace"
     refusals = _outside_namespace(context.applications, context.cluster.confined_to)
     return str(preflight.RefusedError(refusals)) if refusals else ""
 

@@ -18,6 +18,7 @@ _RISKS = (  # globs for the kind and for the field
     ("*", "immutable", _FINAL),
     ("*", "spec*.storage.size", "may grow a volume, which can't shrink again"),  # as operators name it
     ("*", "spec*.resources.requests.storage", "may grow a volume, which can't shrink again"),
+    ("*", "spec.revisionHistoryLimit", "may delete its old revisions"),
     ("PersistentVolumeClaim", "spec.*", _FINAL),
     ("PersistentVolume", "spec.*", "may delete its data, or give it to another claim"),
     ("CustomResourceDefinition", "spec.*", "may drop fields of its objects"),

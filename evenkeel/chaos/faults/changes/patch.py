@@ -49,6 +49,7 @@ _INERT_GROUPS = (
     "networking.istio.io",
     "security.istio.io",
 )
+_SCALABLE: dict[str, type[Deployment | StatefulSet]] = {"Deployment": Deployment, "StatefulSet": StatefulSet}
 
 _applied: WeakValueDictionary[Path, Patch] = WeakValueDictionary()  # applied patches by edit file, oldest first
 
@@ -210,10 +211,18 @@ class Patch(Fault):
     def _lasting_damage(self, context: ExperimentContext, disposable_data: Sequence[str]) -> Iterator[Refusal]:
         named = self._named
         yield from one_way.refusals(f"{named.kind} {named.name}", self._before, self._after)
-        if named.resource.group == "apps" and named.kind in ("Deployment", "StatefulSet"):
-            model: type[Deployment | StatefulSet] = Deployment if named.kind == "Deployment" else StatefulSet
-            added = self._after["spec"]["replicas"] - self._before["spec"]["replicas"]
-            yield from added_writers(context.rest, msgspec.convert(self._after, model), added, disposable_data)
+        rest, spec = context.rest, self._after.get("spec", {})
+        workload: Deployment | StatefulSet | None
+        if named.resource.group == "apps" and named.kind in _SCALABLE:
+            workload = msgspec.convert(self._after, _SCALABLE[named.kind])
+            yield from added_writers(
+                rest, workload, spec["replicas"] - self._before["spec"]["replicas"], disposable_data
+            )
+        elif named.kind == "HorizontalPodAutoscaler" and (target := spec["scaleTargetRef"])["kind"] in _SCALABLE:
+            path = application.api_path(Application(target["kind"], named.namespace, target["name"]))
+            if workload := rest.find(path, _SCALABLE[target["kind"]]):
+                added = spec["maxReplicas"] - desired_replicas(workload)
+                yield from added_writers(rest, workload, added, disposable_data)
 
     def _require_kept_volumes(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
         """Return a refusal if the patch removes pods of a StatefulSet that deletes the volumes of removed pods."""

@@ -131,6 +131,8 @@ class Custom(Fault):
         self._has_started = False
         self._has_ended = False
         self._method = [activity for activity in self._changes if activity.section == "method"]
+        self._functions = {activity.function for activity in self._method}
+        self.replaces_pods = bool(self._method) and self._functions <= {"terminate_pods", "rollout_deployment"}
         self._before: Evidence = {}
         self._kills: list[Evidence] = []  # the pods that each `terminate_pods` of the method can choose from
         if document.get("rollbacks"):
@@ -151,6 +153,12 @@ class Custom(Fault):
     def irreversible_actions(self) -> list[str]:
         """Return the names of the activities that only the experiment's own rollbacks can revert."""
         return list(dict.fromkeys(change.name for change in self._changes if not is_bounded(change)))
+
+    def rolled_out(self, context: ExperimentContext) -> list[ExperimentContext]:
+        if self._functions != {"rollout_deployment"}:
+            return []
+        named = {(step.arguments.get("ns"), step.arguments.get("name")) for step in self._method}
+        return [context.about(app) for app in context.applications if (app.namespace, app.name) in named]
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return a victim that stands for the whole experiment.

@@ -12,13 +12,27 @@ from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
 from evenkeel.kube.rest import Rest, resource_path
 
-_CREATIONS = {
-    *("create_node", "create_namespace", "create_secret", "create_service_endpoint", "create_ingress"),
-    *("create_deployment", "create_statefulset", "create_daemon_set", "start_microservice"),
-    *("create_network_policy", "deny_all_ingress", "deny_all_egress", "allow_dns_access"),
-    *("create_custom_object", "create_cluster_custom_object", "apply_from_json", "apply_from_yaml"),
-    *("add_latency", "set_loss", "duplicate_packets", "reorder_packets", "corrupt_packets", "set_bandwidth"),
-    *("stress_cpu", "stress_memory"),
+_REMOVALS = {  # for each action that creates something, those that delete it
+    "create_node": ("delete_nodes",),
+    "create_namespace": ("delete_namespace",),
+    "create_secret": ("delete_secret",),
+    "create_service_endpoint": ("delete_service", "remove_service_endpoint"),
+    "create_ingress": ("delete_ingress",),
+    "create_statefulset": ("remove_statefulset",),
+    "create_daemon_set": ("delete_daemon_set",),
+    "create_network_policy": ("remove_network_policy",),
+    "deny_all_ingress": ("remove_deny_all_ingress", "remove_network_policy"),
+    "deny_all_egress": ("remove_deny_all_egress", "remove_network_policy"),
+    "allow_dns_access": ("remove_allow_dns_access", "remove_network_policy"),
+    "create_custom_object": ("delete_custom_object",),
+    "create_cluster_custom_object": ("delete_cluster_custom_object",),
+    **dict.fromkeys(("create_deployment", "start_microservice"), ("delete_deployment", "kill_microservice")),
+    **dict.fromkeys(("apply_from_json", "apply_from_yaml"), ("delete_custom_object", "delete_cluster_custom_object")),
+    **dict.fromkeys(("stress_cpu", "stress_memory"), ("delete_stressor", "delete_custom_object")),
+    **dict.fromkeys(
+        ("add_latency", "set_loss", "duplicate_packets", "reorder_packets", "corrupt_packets", "set_bandwidth"),
+        ("delete_network_fault", "delete_custom_object"),
+    ),
 }
 # Their pods are checked like those of any other fault.
 _ON_PODS = {"delete_pods", "exec_in_pods", *CORDON_ACTIONS, *SCALE_ACTIONS, *SELF_HEALING_ACTIONS}
@@ -63,19 +77,38 @@ def refusals(rest: Rest, changes: Sequence[Activity], disposable_data: Sequence[
     """Yield a refusal for each of a file's `changes` that does lasting damage. Raises `RestError`.
 
     An object that does not exist before the run may be deleted or edited, because it is the file's own. Any other may
-    only be edited, and only if the method does so and a rollback edits it again.
+    only be edited, and only if the method does so and a rollback edits it again. What a file creates, a rollback must
+    delete.
     """
     edits = [change for change in changes if change.action in _EDITS]
     in_method, in_rollbacks = ({_path(e) for e in edits if e.section == section} for section in ("method", "rollbacks"))
     for change in changes:
         if change.action in SCALE_ACTIONS:
             yield from _added_writers(rest, change, disposable_data)
-        if not change.action or change.action in _CREATIONS | _ON_PODS:
+        if change.action in _REMOVALS and not _is_removed(change, changes):
+            observed = f"nothing would delete what {change.action} creates"
+            advice = f"add {_REMOVALS[change.action][0]} to the file's rollbacks, with the same name and namespace"
+            yield Irreversible(f"action {change.name!r}", observed, advice, Harm.ONE_WAY_CHANGE)
+        if not change.action or change.action in _REMOVALS.keys() | _ON_PODS:
             continue
         is_restored = change.action in _EDITS and _path(change) in in_method & in_rollbacks
         if not is_restored and (observed := _damage(rest, change)):
             advice = "delete only what the file creates, and undo each edit in its rollbacks"
             yield Irreversible(f"action {change.name!r}", observed, advice, Harm.ONE_WAY_CHANGE)
+
+
+def _is_removed(creation: Activity, changes: Sequence[Activity]) -> bool:
+    """Return whether a rollback deletes what an action creates, as far as the arguments of both show."""
+
+    def has_same(removal: Activity, key: str) -> bool:
+        values = creation.arguments.get(key), removal.arguments.get(key)
+        return None in values or values[0] == values[1]
+
+    return creation.section == "rollbacks" or any(
+        removal.section == "rollbacks" and has_same(removal, "ns") and has_same(removal, "name")
+        for removal in changes
+        if removal.action in _REMOVALS[creation.action]
+    )
 
 
 def _path(change: Activity) -> str:

@@ -217,6 +217,9 @@ class RollingUpdate(Fault):
     observers = (Poll(revisions.rollout_poller), Steps(_for_each_workload(rollout_steps)))
     checks = (During(_for_each_workload(check_rollout), pollers=(revisions.POLLER_NAME, ENDPOINTS)),)
 
+    def rolled_out(self, context: ExperimentContext) -> list[ExperimentContext]:
+        return targeted(context)
+
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return the workloads to update as one victim, with a unique tag that marks the pods of the new revision.
 
