@@ -37,7 +37,7 @@ def _long_timeout(scene: Scene) -> Iterator[Sighting]:
     """Yield advice if requests hung during a silence, which means that the caller's timeout is long or missing."""
     trial, caller = scene.trial, scene.service
     # If the caller gets no real requests, a hang shows only in the services that call the caller.
-    is_visible = any(requests.is_real for requests in trial.of([caller]))
+    is_visible = any(requests.may_be_real for requests in trial.of([caller]))
     witnesses = [caller] if is_visible else sorted(scene.application.callers_of(caller))
     # Ignore requests from shortly before a pod of the caller turned unready, restarted or was deleted. That may explain
     # their hang instead.

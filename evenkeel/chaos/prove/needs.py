@@ -31,7 +31,7 @@ def independent(scene: Scene) -> list[Requests]:
     calls were kept waiting. Other faults on the same call use what its silence has shown.
     """
     trial = scene.trial
-    real = [requests for requests in (*trial.of([scene.service]), *scene.own_clients) if requests.is_real]
+    real = [requests for requests in (*trial.of([scene.service]), *scene.own_clients) if requests.may_be_real]
     if trial.fault.kind is not Stage.SILENT:
         known = scene.application.call(scene.subject).not_needed_by
         return [requests for requests in real if requests.name in known]
@@ -59,7 +59,7 @@ def served(trial: Trial, service: str, until: float = inf) -> Requests | None:
     """
     for requests in trial.of([service]):
         sent = requests.started_between(trial.in_place, min(until, trial.lifted))
-        if requests.is_real and requests.is_stateless and len(sent) >= MIN_CALLS and all(call.ok for call in sent):
+        if requests.may_be_real and requests.is_stateless and len(sent) >= MIN_CALLS and all(call.ok for call in sent):
             return requests
     return None
 

@@ -15,7 +15,7 @@ def measure(scene: Scene) -> DependencyOutcome | None:
     relevant call has succeeded.
     """
     trial, call = scene.trial, scene.application.call(scene.subject)
-    policy_probes = [probe for probe in trial.of([call.caller]) if probe.is_defined]
+    policy_probes = [probe for probe in trial.of([call.caller]) if probe.is_defined and probe.is_real]
     # A caller that had to be restarted did not recover by itself. It counts as recovered if its requests failed during
     # the fault and no longer did at the end.
     recovers = Recovery.NO if call.caller in trial.restarted else Recovery.UNKNOWN

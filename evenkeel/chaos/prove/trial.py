@@ -59,9 +59,14 @@ class Requests:
         return self.target is None or Sent(self.target, self.history.calls).is_served
 
     @property
+    def may_be_real(self) -> bool:
+        """Whether the calls can show a weakness. That includes those whose response could be a login page."""
+        return self.target is None or Sent(self.target, self.history.calls).may_be_served
+
+    @property
     def is_defined(self) -> bool:
-        """Whether the client is a probe that the policy defines, and its calls are real."""
-        return self.target is not None and self.target.functional and self.is_real
+        """Whether the client is a probe that the policy defines, and its calls may be real."""
+        return self.target is not None and self.target.functional and self.may_be_real
 
     @property
     def is_stateless(self) -> bool:

@@ -12,7 +12,7 @@ from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.matrix import Scenario, Strength
 from evenkeel.base.result.plan import Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
+from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome
 from evenkeel.chaos.prove.diagnosis import diagnose
 from evenkeel.chaos.prove.model import KUBERNETES_API, Application, PlannedFault
 from evenkeel.chaos.prove.survey import find_calls
@@ -166,8 +166,9 @@ def test_a_call_that_gives_up_has_a_timeout(periods: list[Failing]) -> None:
     assert not found(SILENT, requests(WEB, *periods), pods=[old_pod(WEB)])
 
 
-def test_a_call_with_a_short_timeout_whose_pods_turn_unready_is_coupled_readiness() -> None:
-    sent = requests(WEB, hanging(3.25, 20))  # a Service without endpoints may drop packets
+@pytest.mark.parametrize("content", [Content.TEXT, Content.JSON, Content.MARKUP])
+def test_a_call_with_a_short_timeout_whose_pods_turn_unready_is_coupled_readiness(content) -> None:
+    sent = requests(WEB, hanging(3.25, 20), content=content)  # a Service without endpoints may drop packets
     assert found(SILENT, sent, pods=[old_pod(WEB, unready=[3.25])]) == {(Kind.COUPLED_READINESS, WEB, DB)}
 
 

@@ -17,7 +17,7 @@ from evenkeel.base.result.plan import Stage, Subject, Untested
 from evenkeel.chaos.checks.record import ExperimentRecord, Influence, Interference
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
+from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes.service_requests import HANG_S
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.fault_times import Clock
@@ -55,7 +55,12 @@ def refused(start: float, end: float = inf) -> Failing:
 
 
 def requests(
-    service: str, *periods: Failing, stalls: Iterable[tuple[float, float]] = (), end: int = END, **fields: Any
+    service: str,
+    *periods: Failing,
+    stalls: Iterable[tuple[float, float]] = (),
+    end: int = END,
+    content: Content = Content.TEXT,
+    **fields: Any,
 ) -> Requests:
     """Return `GET /` to a service. `fields` are those of its `Target`."""
     name = f"GET / to {service}" + "".join(f" ({manner})" for manner in ("reuse", "cookies") if fields.get(manner))
@@ -73,6 +78,7 @@ def requests(
         replace(sample, error="late") if sample.ok and sample.duration_s > target.timeout_s else sample
         for sample in samples
     ]
+    samples = [replace(sample, content=content) for sample in samples]
     return Requests(name, CallHistory(samples, START, end, stalls=list(stalls)), service, target)
 
 

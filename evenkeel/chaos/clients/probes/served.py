@@ -39,15 +39,19 @@ class Sent(NamedTuple):
 
     @property
     def is_served(self) -> bool:
-        """Whether the application did real work for it.
+        """Whether the application did real work for it. A response that could be a login page does not show that."""
+        return self.may_be_served and not self.may_be_login
+
+    @property
+    def may_be_served(self) -> bool:
+        """Whether the responses may be real work, which is enough to show a weakness but not to pass a test.
 
         A connect or a health check does not count. Neither does a status other than 2xx, even if the policy expects
-        it, because a proxy or a login filter sends that while the application is broken. Nor does a response
-        from a cache, or one that could be a login page.
+        it, because a proxy or a login filter sends that while the application is broken. Nor does a cached response.
         """
         statuses = [_status(call) for call in self.calls if call.ok]
         has_only_2xx = bool(statuses) and max(statuses) < HTTPStatus.MULTIPLE_CHOICES
-        return self.target.is_real and has_only_2xx and not (self.is_cached or self.may_be_login)
+        return self.target.is_real and has_only_2xx and not self.is_cached
 
     @property
     def is_cached(self) -> bool:
