@@ -84,7 +84,9 @@ class Staging:
                 self.kubectl("rollout", "status", f"{item['kind']}/{item['metadata']['name']}", "--timeout=150s")
 
     def pod_uids(self, app: str) -> set[str]:
-        return set(self.kubectl("get", "pods", f"--selector=app={app}", "-ojsonpath={.items[*].metadata.uid}").split())
+        """Return the UIDs of the pods that are not being deleted."""
+        pods = json.loads(self.kubectl("get", "pods", f"--selector=app={app}", "-ojson"))["items"]
+        return {pod["metadata"]["uid"] for pod in pods if "deletionTimestamp" not in pod["metadata"]}
 
     def use_role(self, role: str = "edit") -> None:
         """Run Evenkeel from now on as an account that has only this ClusterRole, and only in the namespace."""
