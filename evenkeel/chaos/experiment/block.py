@@ -264,10 +264,8 @@ class Block:
             if run.monitor.trigger is not None:
                 run.cut_short = True
                 progress.report(f"stop condition: {run.monitor.trigger.message}")
-            elif run.fault.hits_only_pods:
-                # Delete the probe pods if they use up a ResourceQuota that the application needs to recover.
-                interference.yield_quota(run)
-            self._roll_back()
+            with interference.yielding_quota(run):
+                self._roll_back()
             if run.times.injected < NEVER and run.awaits_health:
                 self._await_health()
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from contextlib import suppress
+import threading
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
 
 from evenkeel.chaos.checks.record import Influence, Interference
 from evenkeel.chaos.clients.probes import routes
@@ -25,6 +26,8 @@ from evenkeel.kube.objects.event import Event
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import resource_path
+
+QUOTA_POLL_S = 5.0
 
 
 def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
@@ -120,15 +123,36 @@ def _record_deletions_in_rollout(run: ExperimentRun, context: ExperimentContext)
                 run.interference.append(Interference(f"somebody deleted pods of {context.app}", Influence.DISTURBS))
 
 
-def yield_quota(run: ExperimentRun) -> None:
+@contextmanager
+def yielding_quota(run: ExperimentRun) -> Iterator[None]:
+    """Keep the probe pods from blocking the enclosed rollback, whose own rollout may be the first to lack quota."""
+    if run.is_nested or run.times.injected == NEVER or not (run.injection.hit and run.fault.hits_only_pods):
+        yield
+        return
+    if not run.recovered and run.monitor.trigger is None:
+        _yield_quota(run)
+    ended = threading.Event()
+
+    def watch() -> None:
+        while not ended.wait(QUOTA_POLL_S):
+            _yield_quota(run)
+
+    thread = threading.Thread(target=watch, name="quota", daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        thread.join()
+
+
+def _yield_quota(run: ExperimentRun) -> None:
     """Delete the probe pods if a ResourceQuota that they share keeps the application from creating its pods.
 
     The probe pods left enough quota when they started, so somebody else has used or lowered it since. That is recorded
     as interference, which invalidates the verdict. The quota is freed because the rollback needs it too.
     """
     context = run.context
-    if run.recovered or run.is_nested or run.times.injected == NEVER or not run.injection.hit:
-        return
     pods_path = resource_path("pods", context.app_namespace)
     probe_selector = {"labelSelector": RUN_ID_LABEL}
     with suppress(ClusterError):
