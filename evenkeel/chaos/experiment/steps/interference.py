@@ -27,7 +27,7 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import resource_path
 
-QUOTA_POLL_S = 5.0
+QUOTA_POLL_S = 15.0
 
 
 def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
@@ -134,8 +134,13 @@ def yielding_quota(run: ExperimentRun) -> Iterator[None]:
     ended = threading.Event()
 
     def watch() -> None:
+        previous: set[str] = set()
         while not ended.wait(QUOTA_POLL_S):
-            _yield_quota(run)
+            with suppress(ClusterError):
+                current = {pod.metadata.uid for each in targeted(run.context) for pod in each.app_pods()}
+                if current == previous:  # a controller retries for a while after a stopping pod has freed its quota
+                    _yield_quota(run)
+                previous = current
 
     thread = threading.Thread(target=watch, name="quota", daemon=True)
     thread.start()
