@@ -72,7 +72,7 @@ artifacts: $(READY)
 
 # Helm and Kustomize, unless they are on PATH. Without a conda client it says so and goes on.
 renderers: $(READY)
-	@$(PYTHON_HERE) -m evenkeel.kube.artifacts.renderers
+	@$(PYTHON_HERE) -m evenkeel.artifacts.renderers
 
 setup: $(READY) prober renderers artifacts
 

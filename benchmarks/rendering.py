@@ -26,7 +26,7 @@ import yaml
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from benchmarks import audit, corpus
-from evenkeel.kube.artifacts import renderers
+from evenkeel.artifacts import renderers
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.sources import sandbox
 from evenkeel.sources.environments import read_environments

@@ -11,11 +11,11 @@ from unittest import mock
 
 import pytest
 
+from evenkeel.artifacts import conda
+from evenkeel.artifacts.cache import cache_root, ensure_entry_with_lock, key
+from evenkeel.artifacts.conda import Package
 from evenkeel.audit.rehearsal import binaries
 from evenkeel.audit.rehearsal.api import RehearsalError
-from evenkeel.kube.artifacts import conda
-from evenkeel.kube.artifacts.cache import cache_root, ensure_entry_with_lock, key
-from evenkeel.kube.artifacts.conda import Package
 from evenkeel.lab.artifacts import ArtifactError, debian, prepare
 
 CACHE = cache_root()  # read at import, before a test can override EVENKEEL_CACHE

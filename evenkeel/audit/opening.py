@@ -404,7 +404,7 @@ def _with_observations(snapshot: Snapshot, profile: Profile, client: Client) -> 
 
 def _with_image_answers(snapshot: Snapshot, profile: Profile) -> Snapshot:
     """Return a copy of the snapshot with whether the registries still have the images of the workloads in scope."""
-    from evenkeel.kube.registry.client import check_images
+    from evenkeel.audit.registry.client import check_images
     from evenkeel.kube.snapshot.views.workloads import Workloads
 
     images: set[str] = set()

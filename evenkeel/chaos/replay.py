@@ -30,8 +30,8 @@ from evenkeel.chaos.faults.catalogue import all_faults
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.load import judge as load_judge
 from evenkeel.chaos.load.recording import LoadHistory
-from evenkeel.chaos.prove.fault_history import FaultHistory
-from evenkeel.chaos.prove.findings import Findings
+from evenkeel.chaos.prove.judge.fault_history import FaultHistory
+from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.chaos.result import PASS, UNKNOWN, Result
 from evenkeel.model.impact.outage_limit import ServiceNames
 

@@ -7,7 +7,6 @@ import signal
 import subprocess
 import sys
 import threading
-import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -19,6 +18,7 @@ from msgspec.structs import replace
 from evenkeel.base.result import model
 from evenkeel.base.result.measurement import with_measurements, worst_measurement
 from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED, exit_code_for
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.prober.prober import ProberError
@@ -35,9 +35,10 @@ from evenkeel.chaos.experiment.conclusion.disruptions import (
 from evenkeel.chaos.experiment.observation import ObservingClients
 from evenkeel.chaos.experiment.runner import UsageError, without_fault
 from evenkeel.chaos.history.follower import MAX_SETTLING_S
-from evenkeel.chaos.prove import during, recording
-from evenkeel.chaos.prove.during import HOW_TO_PROBE
-from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.prove.plan import during
+from evenkeel.chaos.prove.plan.during import HOW_TO_PROBE
+from evenkeel.chaos.prove.plan.scope import Scope
+from evenkeel.chaos.prove.run import recording
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text
 from evenkeel.chaos.safety.interrupt import collected_signals
 from evenkeel.chaos.safety.process import Process
@@ -121,17 +122,17 @@ def _showing_news(clients: ObservingClients) -> Iterator[None]:
     ended = threading.Event()
 
     def show() -> None:
-        began = printed = time.monotonic()
-        while not ended.wait(NEWS_INTERVAL_S):
+        began = printed = clock.now()
+        while not clock.wait(ended, NEWS_INTERVAL_S):
             news = clients.take_news()
             lines = [f"{wording.format_time(at)}  {text}" for at, text in news[:MAX_NEWS]]
             if len(news) > MAX_NEWS:
                 lines.append(f"... and {wording.count(len(news) - MAX_NEWS, 'more change')}")
-            if not lines and time.monotonic() - printed > MAX_SILENCE_S:
-                lines = [f"Still observing, for {wording.duration(time.monotonic() - began)} now."]
+            if not lines and clock.now() - printed > MAX_SILENCE_S:
+                lines = [f"Still observing, for {wording.duration(clock.now() - began)} now."]
             if lines:
                 _say("\n".join(lines))
-                printed = time.monotonic()
+                printed = clock.now()
 
     thread = threading.Thread(target=show, name="news", daemon=True)
     thread.start()
@@ -145,7 +146,7 @@ def _showing_news(clients: ObservingClients) -> Iterator[None]:
 def _run_until_settled(clients: ObservingClients, command: str, signals: Sequence[int], *, json: bool) -> Check:
     """Run `command`, wait until the pods have settled or a signal arrives, and return how the command ended."""
     check = run_command(command, signals, stdout=sys.__stderr__ if json else None)
-    ended = time.monotonic()
+    ended = clock.now()
     _say(f"{check.message.capitalize()}." + ("" if signals else " Observing until the pods have settled."))
     wait_until(lambda: signals or clients.is_settled(ended), MAX_SETTLING_S)
     return check

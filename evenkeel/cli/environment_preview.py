@@ -26,10 +26,10 @@ from evenkeel.chaos.load import own_service, surge
 from evenkeel.chaos.load.scale_down_window import SHORT_WINDOW_S
 from evenkeel.chaos.load.scaling_objectives import ScalingRules, ScalingSettings, total_s
 from evenkeel.chaos.load.scenarios.autoscaling import ONLY_DEPLOYMENTS
-from evenkeel.chaos.prove import estimation, experiments
-from evenkeel.chaos.prove.model import Application, Plan, Service, hits_nodes
-from evenkeel.chaos.prove.planner import Constraints, make_plan
-from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.prove.plan import estimation, experiments
+from evenkeel.chaos.prove.plan.model import Application, Plan, Service, hits_nodes
+from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
+from evenkeel.chaos.prove.plan.scope import Scope
 from evenkeel.cli import custom_suites, external_calls, prove_text
 from evenkeel.cli.output import wrap_to_terminal
 from evenkeel.kube.clusters.cluster import ClusterError

@@ -29,9 +29,9 @@ from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.context.settings import Settings, option_names
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.installer import Installer, admit_clients
-from evenkeel.chaos.prove import estimation
-from evenkeel.chaos.prove.plan_run import ENDING_ERRORS, PlanRun
-from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.prove.plan import estimation
+from evenkeel.chaos.prove.plan.scope import Scope
+from evenkeel.chaos.prove.run.plan_run import ENDING_ERRORS, PlanRun
 from evenkeel.chaos.safety import interrupt
 from evenkeel.chaos.scraping import monitors
 from evenkeel.cli import (

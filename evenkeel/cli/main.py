@@ -123,8 +123,8 @@ def _show_version(requested: bool) -> None:
 def _install_renderers(requested: bool) -> None:
     if not requested:
         return
+    from evenkeel.artifacts import renderers
     from evenkeel.cli.output import print_stderr
-    from evenkeel.kube.artifacts import renderers
 
     failed = renderers.install(print_stderr)
     for program in renderers.PACKAGES:

@@ -70,8 +70,8 @@ def prove(
 
     Exit code 5: something was refused, not measured or not confirmed.
     """
-    from evenkeel.chaos.prove.plan_run import PlanRun
-    from evenkeel.chaos.prove.scope import Scope, with_widest_access, within_rights
+    from evenkeel.chaos.prove.plan.scope import Scope, with_widest_access, within_rights
+    from evenkeel.chaos.prove.run.plan_run import PlanRun
     from evenkeel.cli import prove_runner
     from evenkeel.kube.clusters.cluster import ClusterError
 

@@ -17,9 +17,10 @@ from evenkeel.base.result.plan import Omission, PlanResult, Untested
 from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, exit_code_for
 from evenkeel.base.wording import relative_path
 from evenkeel.chaos.clients.probes.pod_manifest import KeptOutError
-from evenkeel.chaos.prove import recording, reproducers
-from evenkeel.chaos.prove.model import PlannedFault
-from evenkeel.chaos.prove.plan_run import ENDING_ERRORS, PlanRun
+from evenkeel.chaos.prove.judge import reproducers
+from evenkeel.chaos.prove.plan.model import PlannedFault
+from evenkeel.chaos.prove.run import recording
+from evenkeel.chaos.prove.run.plan_run import ENDING_ERRORS, PlanRun
 from evenkeel.chaos.result import FAIL, UNKNOWN, Result
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli import prove_text

@@ -17,11 +17,11 @@ from evenkeel.base.result.plan import Omission, PlanResult, Stage, Untested, Wea
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.prove.comparison import CellOutcome
-from evenkeel.chaos.prove.coverage import Caveat
-from evenkeel.chaos.prove.findings import Findings
-from evenkeel.chaos.prove.model import Plan
-from evenkeel.chaos.prove.peak_load import SATURATION_CHECK
+from evenkeel.chaos.prove.judge.comparison import CellOutcome
+from evenkeel.chaos.prove.judge.coverage import Caveat
+from evenkeel.chaos.prove.judge.findings import Findings
+from evenkeel.chaos.prove.plan.model import Plan
+from evenkeel.chaos.prove.run.peak_load import SATURATION_CHECK
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Target
 from evenkeel.report import matrix, services, weaknesses
 from evenkeel.report.plan import describe_action, describe_weakness, remedy, untested_lines

@@ -11,7 +11,7 @@ import shutil
 import time
 from pathlib import Path
 
-from evenkeel.kube.artifacts.cache import atomic_directory, key
+from evenkeel.artifacts.cache import atomic_directory, key
 from evenkeel.kube.clusters import addons
 from evenkeel.lab.layout import NAME
 from evenkeel.lab.machines import node as machine

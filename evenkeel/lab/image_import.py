@@ -6,8 +6,8 @@ import subprocess
 from collections.abc import Sequence
 from pathlib import Path
 
+from evenkeel.artifacts.tools import Progress
 from evenkeel.base.timing.waiting import run_concurrently
-from evenkeel.kube.artifacts.tools import Progress
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab.artifacts.extras.extra import ExtraImage, archive
 from evenkeel.lab.machines import node as machine

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from evenkeel.kube.artifacts.tools import architecture
+from evenkeel.artifacts.tools import architecture
 from evenkeel.kube.clusters import pressure
 from evenkeel.kube.clusters.cluster import (
     Balancer,

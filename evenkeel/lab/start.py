@@ -8,8 +8,8 @@ from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from evenkeel.artifacts.tools import Progress
 from evenkeel.base.timing.waiting import run_concurrently
-from evenkeel.kube.artifacts.tools import Progress
 from evenkeel.kube.clusters import addons
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest, RestError

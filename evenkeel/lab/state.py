@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 from filelock import FileLock, Timeout
 
-from evenkeel.kube.artifacts.cache import cache_root
+from evenkeel.artifacts.cache import cache_root
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab.artifacts import Artifacts
 from evenkeel.lab.layout import NAME, LabHome, Topology

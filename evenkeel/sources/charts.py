@@ -11,8 +11,8 @@ from functools import lru_cache
 from pathlib import Path
 from urllib.parse import urlsplit
 
+from evenkeel.artifacts.cache import cache_root, key
 from evenkeel.base.inputs import programs
-from evenkeel.kube.artifacts.cache import cache_root, key
 from evenkeel.kube.unstructured import mappings
 from evenkeel.sources import chart_files, redaction, sandbox, semver
 from evenkeel.sources.model import SourceError

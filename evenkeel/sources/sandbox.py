@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from evenkeel.artifacts import renderers
 from evenkeel.base.inputs import bounded_file, programs
 from evenkeel.base.inputs.limits import (
     MAX_HELM_CPU_S,
@@ -22,7 +23,6 @@ from evenkeel.base.inputs.limits import (
     MIB,
     LimitError,
 )
-from evenkeel.kube.artifacts import renderers
 from evenkeel.kube.snapshot.manifests import check_length
 from evenkeel.sources.model import SourceError
 

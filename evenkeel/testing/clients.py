@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import copy
 import math
-import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -22,6 +21,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.confidentiality import free_text
 from evenkeel.base.profile.fields import Traffic
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.clients import figures
@@ -226,7 +226,7 @@ class Client(Figures, ABC):
 
     def _next_outcome(self) -> bool:
         """Wait for new calls, and return whether they succeed. Raises `NotMeasuredError` if too few were measured."""
-        asked = time.monotonic()
+        asked = clock.now()
         timeout_s = figures.STEADY_S + SUCCESS_THRESHOLD * self._patience_s
         for _ in attempts(timeout_s, POLL_S):
             if self._final is not None:
@@ -245,7 +245,7 @@ class Client(Figures, ABC):
         With `wait`, first wait up to `_patience_s` seconds for the calls in flight. The history then still ends at the
         time at which this method was called.
         """
-        asked = time.monotonic()
+        asked = clock.now()
         for _ in attempts(self._patience_s, POLL_S):
             if self._final is not None:
                 return self._final
@@ -297,7 +297,7 @@ class FunctionClient(Client):
         """
         __tracebackhide__ = True
         schedule = self._schedule
-        deadline = time.monotonic() + max(MIN_WARM_UP_S, schedule.timeout_s)
+        deadline = clock.now() + max(MIN_WARM_UP_S, schedule.timeout_s)
         while not (history := self._recorded()).problem:
             calls = history.calls
             if disturbed and calls and not isinstance(schedule.last_exception, _MISTAKES):
@@ -307,7 +307,7 @@ class FunctionClient(Client):
             # Give up once the deadline has passed and every call that began before it has ended.
             if (calls or history.unmeasured) and history.is_complete(deadline):
                 break
-            time.sleep(POLL_S)
+            clock.sleep(POLL_S)
         reason = history.problem or outages.describe_failures(history.calls) or path_gaps.describe(history.unmeasured)
         pytest.fail(
             f"client {self.name} does not work: {reason}\n"
@@ -455,14 +455,14 @@ class LocustClient(Client):
         for the users to start, and all their requests count.
         """
         __tracebackhide__ = True
-        launched = time.monotonic()
+        launched = clock.now()
         try:
             traffic = self._traffic = self._launch()
             if not disturbed:
                 traffic.wait_for_baseline()
-                return time.monotonic()
+                return clock.now()
             traffic.wait_for_users()
-            return min((call.start for call in traffic.history(launched).calls), default=time.monotonic())
+            return min((call.start for call in traffic.history(launched).calls), default=clock.now())
         except LocustfileError as error:
             problem = str(error)
         pytest.fail(problem)

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from evenkeel.base import progress
 from evenkeel.base.result.model import Verdict
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context import container_starts
 from evenkeel.chaos.experiment.block import Block, StepError
 from evenkeel.chaos.faults.observers import recovery_steps
@@ -120,7 +121,7 @@ class FaultBlock:
         shortest_s, timeout_s = default_limits if within_s is None else (0, within_s)
         waits_for_test = run.experiment.target in run.fault.retried_targets  # such as a blocked drain
         since = self.times.injection_finished if within_s is None else self.times.injected
-        deadline = (run.clock.now() if waits_for_test else since) + timeout_s
+        deadline = (clock.now() if waits_for_test else since) + timeout_s
         # The block reads its shortest and longest wait from the experiment, so they are replaced for this one call.
         run.experiment = replace(run.experiment, observe_s=(shortest_s, deadline - self.times.injection_finished))
         self._block.wait_for_recovery()
@@ -130,7 +131,7 @@ class FaultBlock:
         late_steps = [step.description for step in required_steps if (step.at or NEVER) > deadline]
         # Two more things can exceed `within_s`: the injection itself can end after the deadline, and without required
         # steps, the recovery is only known to have happened by now.
-        confirmed_at = self.times.injection_finished if required_steps else run.clock.now()
+        confirmed_at = self.times.injection_finished if required_steps else clock.now()
         is_seen_too_late = within_s is not None and confirmed_at > deadline
         if late_steps or not run.recovered or is_seen_too_late:
             awaited = "; ".join(late_steps) or "Kubernetes' reaction, such as a failed probe or a finished rollout"

@@ -7,7 +7,6 @@ functions.
 from __future__ import annotations
 
 import sys
-import time
 from collections.abc import Generator, Iterator
 from contextlib import ExitStack, suppress
 from typing import TYPE_CHECKING
@@ -16,6 +15,7 @@ import pytest
 
 from evenkeel import early_addresses
 from evenkeel.audit import pytest_options
+from evenkeel.base.timing import clock
 from evenkeel.testing import marker
 from evenkeel.testing.running_test import ITEM_KEY, RunningTest
 
@@ -239,7 +239,7 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     from evenkeel.chaos.clients.addresses.process import forwarder
     from evenkeel.chaos.history.calls import Call
 
-    if forwarder.gaps().hides(Call(item.name, time.monotonic() - call.duration, call.duration, "failed")):
+    if forwarder.gaps().hides(Call(item.name, clock.now() - call.duration, call.duration, "failed")):
         call.excinfo.value.add_note("The relay to the Services was slow or interrupted during this test.")
 
 

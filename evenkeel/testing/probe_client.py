@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from contextlib import ExitStack
 from math import nextafter
 
@@ -10,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.result.services import ServiceResult
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.clients.probes import placements, served, service_requests
 from evenkeel.chaos.clients.probes.served import Sent
@@ -96,7 +96,7 @@ class ProbeClient(Client):
         return CallHistory(
             calls=sorted(calls, key=lambda call: call.start),
             start=self._started,
-            end=min((history.end for history in histories), default=time.monotonic()),
+            end=min((history.end for history in histories), default=clock.now()),
             in_flight=[start for history in histories for start in history.in_flight],
             stalls=[stall for history in histories for stall in history.stalls],
         )

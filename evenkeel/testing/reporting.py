@@ -6,7 +6,6 @@ block is open. Its `fixture` names the fixture that opened the block, until that
 
 from __future__ import annotations
 
-import time
 from collections.abc import Generator, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -18,6 +17,7 @@ from evenkeel.base import progress
 from evenkeel.base.confidentiality import free_text, redact
 from evenkeel.base.crash import InternalError
 from evenkeel.base.result.model import Verdict
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks.verdict import Decision
 from evenkeel.chaos.safety.interrupt import MESSAGE, Interrupted
 from evenkeel.chaos.safety.monitor import Stopped
@@ -40,11 +40,11 @@ class Reporting:
         self._with_check = chaos._with_check
         self._with_logs = bool(config.getoption("evenkeel_pod_logs"))
         self._write = terminal.line_writer(config)
-        self._test_started = time.monotonic()
+        self._test_started = clock.now()
 
     def pytest_runtest_logstart(self) -> None:
         """Drop the records of finished blocks and clients that no later test can assert on."""
-        self._test_started = time.monotonic()
+        self._test_started = clock.now()
         self._records[:] = [record for record in self._records if record.fixture or record.closed is None]
         if not self._records:
             self._clients[:] = [client for client in self._clients if client._final is None]

@@ -9,7 +9,6 @@ from __future__ import annotations
 import contextvars
 import math
 import threading
-import time
 from collections.abc import Callable
 from concurrent.futures import Future
 from typing import NoReturn
@@ -17,6 +16,7 @@ from typing import NoReturn
 import pytest
 
 from evenkeel.base.confidentiality import free_text
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.addresses.process import measured
 from evenkeel.chaos.clients.figures import STEADY_S
 from evenkeel.chaos.clients.outages import compute_outage
@@ -49,7 +49,7 @@ class _Runs(Client):
     def run_once(self) -> None:
         """Run the test once and record the run as a call. A run that is skipped or too slow counts as failed."""
         __tracebackhide__ = True
-        start = self.latest_start = time.monotonic()
+        start = self.latest_start = clock.now()
         failure: BaseException | None = None
         try:
             self._test()
@@ -59,7 +59,7 @@ class _Runs(Client):
             failure = AssertionError(f"skipped under the fault: {skip}").with_traceback(skip.__traceback__)
         except (Exception, pytest.fail.Exception) as error:
             failure = error
-        duration_s = time.monotonic() - start
+        duration_s = clock.now() - start
         # The test passed, but its own retries or long timeouts may have hidden an outage.
         if failure is None and duration_s > self.timeout_s:
             failure = TimeoutError(f"a run took {duration_s:.1f} s, and may take {self.timeout_s:.1f} s")
@@ -71,18 +71,18 @@ class _Runs(Client):
             )
             if self.first_failure is None:
                 self.first_failure = failure
-        time.sleep(max(0.0, INTERVAL_S - duration_s))
+        clock.sleep(max(0.0, INTERVAL_S - duration_s))
 
     def _start(self, *, disturbed: bool) -> float:
         """Run the test once without the fault, extend `timeout_s` by a multiple of its duration, and return its end."""
         __tracebackhide__ = True
-        start = time.monotonic()
+        start = clock.now()
         self._test()
-        self.timeout_s += SLOWDOWN * (time.monotonic() - start)
-        return time.monotonic()
+        self.timeout_s += SLOWDOWN * (clock.now() - start)
+        return clock.now()
 
     def _recorded(self) -> CallHistory:
-        return measured(CallHistory(tuple(self.calls), self._started, time.monotonic()))
+        return measured(CallHistory(tuple(self.calls), self._started, clock.now()))
 
     def _finish(self) -> CallHistory:
         return self._recorded()
@@ -129,8 +129,8 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
             try:
                 fault.wait_for_recovery()
                 recovered.set()
-                while not may_stop.wait(INTERVAL_S):
-                    if time.monotonic() > runs.latest_start + runs.timeout_s + INTERVAL_S:
+                while not clock.wait(may_stop, INTERVAL_S):
+                    if clock.now() > runs.latest_start + runs.timeout_s + INTERVAL_S:
                         break
             finally:
                 fault._block.stop()  # a run may hang until the rollback
@@ -147,7 +147,7 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
             runs.run_once()
             # Keep the fault until the runs pass despite it, or have failed for longer than the limit. An earlier
             # rollback would cut the outage short, so that the test could pass wrongly.
-            is_failing = outages.is_failing(runs.calls, time.monotonic(), STEADY_S)
+            is_failing = outages.is_failing(runs.calls, clock.now(), STEADY_S)
             if has_recovered and (not is_failing or compute_outage(runs.calls).proven_s > max_outage_s):
                 may_stop.set()
     finally:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import closing
 from typing import TypeVar, overload
@@ -11,6 +10,7 @@ from typing import TypeVar, overload
 import pytest
 
 from evenkeel.base.confidentiality import free_text
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.functions.caller import Attempt, Caller, is_unfinished, name_of
 
 T = TypeVar("T")
@@ -40,10 +40,10 @@ def eventually(condition: Callable[[], object], *, within_s: float) -> object:
     """
     __tracebackhide__ = True
     _check_arguments(condition, within_s=within_s)
-    deadline = time.monotonic() + within_s
+    deadline = clock.now() + within_s
     seen: list[str] = []
     with closing(Caller()) as caller:
-        while (left_s := deadline - time.monotonic()) > 0:
+        while (left_s := deadline - clock.now()) > 0:
             attempt = caller.start(condition)
             if not attempt.ends_by(deadline):
                 seen.append(f"a call had not returned after {left_s:.1f} s")
@@ -51,7 +51,7 @@ def eventually(condition: Callable[[], object], *, within_s: float) -> object:
             if not (failure := _failure(condition, attempt)):
                 return attempt.value
             seen = [f"it last {failure}"]
-            time.sleep(min(POLL_S, within_s / MIN_POLLS))
+            clock.sleep(min(POLL_S, within_s / MIN_POLLS))
     pytest.fail(f"{name_of(condition)} did not become true within {within_s:g} s: {', and then '.join(seen)}")
 
 
@@ -78,7 +78,7 @@ def consistently(condition: Callable[[], object], *, for_s: float, timeout_s: fl
     true_since = math.inf
     with closing(Caller()) as caller:
         while True:
-            started = time.monotonic()
+            started = clock.now()
             held_s = max(0.0, started - true_since)
             attempt = caller.start(condition)
             has_ended = attempt.ends_by(started + timeout_s)
@@ -90,7 +90,7 @@ def consistently(condition: Callable[[], object], *, for_s: float, timeout_s: fl
             if held_s >= for_s:
                 return attempt.value
             true_since = min(true_since, attempt.ended)
-            time.sleep(min(POLL_S, for_s / MIN_POLLS))
+            clock.sleep(min(POLL_S, for_s / MIN_POLLS))
 
 
 def _check_arguments(condition: object, **limits: float) -> None:

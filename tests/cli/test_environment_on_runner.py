@@ -25,7 +25,7 @@ from evenkeel.chaos.clients.functions.journeys import JourneyError
 from evenkeel.chaos.clients.traffic.objectives import ObjectiveError
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.installer import admit_clients
-from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.prove.plan.scope import Scope
 from evenkeel.cli.environment_preview import Preview
 from evenkeel.cli.environment_results import mark_untestable, start_control
 from evenkeel.kube.clusters.kind import machine, prerequisites

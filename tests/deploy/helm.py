@@ -5,7 +5,7 @@ from __future__ import annotations
 import subprocess
 from pathlib import Path
 
-from evenkeel.kube.artifacts.renderers import PACKAGES
+from evenkeel.artifacts.renderers import PACKAGES
 from tests.programs import conda_program
 
 CHART = Path(__file__).parents[2] / "deploy" / "helm" / "evenkeel"

@@ -15,10 +15,10 @@ import msgspec
 import pytest
 import yaml
 
+from evenkeel.artifacts import pypi
+from evenkeel.artifacts.conda import Package
 from evenkeel.base.result.model import Control, Finding, Run, Verdict
 from evenkeel.cli import annotations
-from evenkeel.kube.artifacts import pypi
-from evenkeel.kube.artifacts.conda import Package
 from tests.deploy import helm
 from tests.deploy.test_chart import EVERYTHING
 from tests.documentation.test_documents import command_line

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 from uv import find_uv_bin
 
+from evenkeel.artifacts import renderers
 from evenkeel.base.result import model
 from evenkeel.base.result.plan import WeaknessKind
-from evenkeel.kube.artifacts import renderers
 from tests import programs
 from tests.documentation import tutorial
 from tests.packaging.wheels import build_wheel, check_output, user_environment

@@ -22,9 +22,9 @@ from xml.etree import ElementTree
 import pytest
 import requests
 
+from evenkeel.artifacts import renderers
 from evenkeel.base.ports import free_port
 from evenkeel.kube import kubeconfig
-from evenkeel.kube.artifacts import renderers
 from evenkeel.lab import image_import, layout
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.machines.node import kubectl

@@ -11,10 +11,10 @@ import pytest
 
 from evenkeel.base.result import model
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.prove import estimation
-from evenkeel.chaos.prove.dependency_observation import observe_cluster
-from evenkeel.chaos.prove.scope import Scope
-from evenkeel.chaos.prove.traffic import PlanTraffic
+from evenkeel.chaos.prove.plan import estimation
+from evenkeel.chaos.prove.plan.dependency_observation import observe_cluster
+from evenkeel.chaos.prove.plan.scope import Scope
+from evenkeel.chaos.prove.run.traffic import PlanTraffic
 from evenkeel.lab.lab import Lab
 from evenkeel.lab.systems import store
 from tests.lab.example import kubectl

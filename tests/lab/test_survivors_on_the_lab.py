@@ -14,7 +14,7 @@ from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Cell, Scenario
 from evenkeel.base.result.measurement import LOAD_CHECK, TRAFFIC_KIND
 from evenkeel.base.result.model import Experiment
-from evenkeel.chaos.prove.peak_load import SATURATION_CHECK
+from evenkeel.chaos.prove.run.peak_load import SATURATION_CHECK
 from evenkeel.cli import prove
 from evenkeel.kube.clusters.versions import IMAGES
 from evenkeel.kube.objects.metrics import PodMetrics

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 from uv import find_uv_bin
 
+from evenkeel.artifacts import products
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.inside import build
-from evenkeel.kube.artifacts import products
 from evenkeel.model.software.catalogue import PRODUCTS
 from tests.packaging.wheels import ROOT, build_wheel, check_output, run
 
@@ -132,7 +132,7 @@ import sys
 from pathlib import Path
 from evenkeel.kube.clusters import addons
 from evenkeel.lab.machines import node, power
-from evenkeel.kube.artifacts import products
+from evenkeel.artifacts import products
 from evenkeel.lab.artifacts.extras import catalogue, envoy
 from evenkeel.chaos.load.manifests import manifest
 

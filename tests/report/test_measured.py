@@ -13,7 +13,7 @@ from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Basis, Cause, Cell, Effect, Matrix, Row, Scenario, TargetImpact
 from evenkeel.base.result.measurement import measured_cell, with_measurements, worst_measurement
 from evenkeel.base.result.model import Experiment, ProbeGap, Proof, Run, Target, Verdict
-from evenkeel.chaos.prove.findings import Findings
+from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.report import changes, html, junit, markdown, matrix
 from evenkeel.report.terminal import text
 from tests.report.measurements import CART, ONE_THIRD, buckets, experiment, target

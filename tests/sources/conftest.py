@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from evenkeel.kube.artifacts.renderers import PACKAGES
+from evenkeel.artifacts.renderers import PACKAGES
 from tests.programs import conda_program
 
 

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner, Result
 
+from evenkeel.artifacts.renderers import HELMFILE
 from evenkeel.cli.main import build_app
-from evenkeel.kube.artifacts.renderers import HELMFILE
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.sources.environments import read_environments
 from evenkeel.sources.helmfile.outline import Outline, read_outline

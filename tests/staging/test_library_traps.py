@@ -12,8 +12,8 @@ import pytest
 from evenkeel.base.result.plan import Omission
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.prove.plan_run import PlanRun
-from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.prove.plan.scope import Scope
+from evenkeel.chaos.prove.run.plan_run import PlanRun
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.clusters.nodes.program import checked_output
 from evenkeel.model.dependencies.observation import conntrack

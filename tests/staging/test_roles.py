@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.result.plan import Omission, Stage
-from evenkeel.chaos.prove.scope import NODES_NOT_REQUESTED
+from evenkeel.chaos.prove.plan.scope import NODES_NOT_REQUESTED
 from tests.lab import team
 from tests.lab.test_disruptor_on_the_lab import BINDING
 from tests.staging.applications import service

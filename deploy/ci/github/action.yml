@@ -43,7 +43,7 @@ runs:
           python -I -m venv evenkeel-venv
           evenkeel-venv/bin/pip install --quiet "$PACKAGE"
           mkdir -p evenkeel-renderers # Helm and Kustomize as pinned by their hashes, not the runner's
-          evenkeel-venv/bin/python -I -m evenkeel.kube.artifacts.renderers evenkeel-renderers
+          evenkeel-venv/bin/python -I -m evenkeel.artifacts.renderers evenkeel-renderers
         )
         PATH="$RUNNER_TEMP/evenkeel-renderers:$PATH"
         read -ra options <<< "$ARGUMENTS"

@@ -10,9 +10,9 @@ from collections.abc import Collection, Iterator, Mapping
 
 from evenkeel.audit.fixing.model import Audited, FixError, State
 from evenkeel.audit.fixing.placement import helm_layer
+from evenkeel.audit.registry import references
 from evenkeel.base.profile.tiers import selects
 from evenkeel.base.wording import did_you_mean
-from evenkeel.kube.registry import references
 from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads
 from evenkeel.model.software import singletons
 

@@ -6,11 +6,11 @@ import platform
 from collections.abc import Callable
 from pathlib import Path
 
+from evenkeel.artifacts import binaries, conda_kubernetes
+from evenkeel.artifacts.cache import cache_root, lock
+from evenkeel.artifacts.products import KARPENTER, KWOK
+from evenkeel.artifacts.tools import ArtifactError, Progress
 from evenkeel.audit.rehearsal.api import RehearsalError
-from evenkeel.kube.artifacts import binaries, conda_kubernetes
-from evenkeel.kube.artifacts.cache import cache_root, lock
-from evenkeel.kube.artifacts.products import KARPENTER, KWOK
-from evenkeel.kube.artifacts.tools import ArtifactError, Progress
 
 NAMES = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kwok")
 

@@ -1,11 +1,51 @@
-"""A clock that keeps running while the machine is suspended."""
+"""The clock from which blocks, clients and `prove` get their time. A test replaces `current`."""
 
 from __future__ import annotations
 
 import time
+from threading import Event
 
 # On macOS, which has no CLOCK_BOOTTIME, CLOCK_MONOTONIC_RAW is the clock of `time.monotonic` plus the time asleep.
 _CLOCK: int = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC_RAW)
+
+
+class Clock:
+    """Real time."""
+
+    def now(self) -> float:
+        return time.monotonic()
+
+    def unix_time(self) -> float:
+        return time.time()
+
+    def sleep(self, seconds: float) -> None:
+        time.sleep(seconds)
+
+    def wait(self, event: Event, seconds: float) -> bool:
+        return event.wait(seconds)
+
+
+current = Clock()
+
+
+def now() -> float:
+    """Return the monotonic time in seconds, which all processes of this machine share."""
+    return current.now()
+
+
+def unix_time() -> float:
+    """Return the time of the wall clock, which can jump."""
+    return current.unix_time()
+
+
+def sleep(seconds: float) -> None:
+    """Pause this thread."""
+    current.sleep(seconds)
+
+
+def wait(event: Event, seconds: float) -> bool:
+    """Return whether `event` is set within `seconds`."""
+    return current.wait(event, seconds)
 
 
 def since_boot_s() -> float:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import FIRST_EXCEPTION, Future, ThreadPoolExecutor, wait
@@ -11,30 +10,27 @@ from math import inf
 from threading import Thread
 from typing import TypeVar
 
+from evenkeel.base.timing import clock
+
 T = TypeVar("T")
 R = TypeVar("R")
 
 SIGNAL_POLL_S = 0.2  # a signal that the kernel delivers to another thread does not wake the main thread
 
 
-def attempts(
-    within_s: float,
-    every_s: float,
-    clock: Callable[[], float] = time.monotonic,
-    sleep: Callable[[float], None] = time.sleep,
-) -> Iterator[int]:
+def attempts(within_s: float, every_s: float) -> Iterator[int]:
     """Yield attempt numbers from 1, sleeping `every_s` seconds between them, until `within_s` seconds have passed.
 
     There is always one attempt after the deadline, so that a change during the last sleep is seen. The caller leaves
     the loop on success, and handles the timeout after the loop.
     """
-    deadline = clock() + within_s
+    deadline = clock.now() + within_s
     number = 1
     while True:
         yield number
-        if clock() > deadline:
+        if clock.now() > deadline:
             return
-        sleep(every_s)
+        clock.sleep(every_s)
         number += 1
 
 

@@ -14,7 +14,7 @@ from evenkeel.chaos.checks.linearizable import SearchLimitError, describe_violat
 from evenkeel.chaos.clients import figures
 from evenkeel.chaos.clients.prober.sample import Sample
 from evenkeel.chaos.history.calls import Call, CallHistory
-from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.writes import (
     LOST,
     OUT_OF_ORDER,
@@ -48,7 +48,7 @@ def violations(
     return {violation: numbers for violation, numbers in found.items() if numbers}
 
 
-def of_api(samples: Sequence[Sample], read: ApiWrites, times: FaultTimes, clock: Clock) -> Check:
+def of_api(samples: Sequence[Sample], read: ApiWrites, times: FaultTimes, clock: WallClock) -> Check:
     """Check the writes to the Kubernetes API. `samples` are the writes, and `read` is what was read back.
 
     If the fault restored etcd from a snapshot (`read.was_restored`), the writes that were acknowledged while the fault
@@ -80,7 +80,7 @@ def of_api(samples: Sequence[Sample], read: ApiWrites, times: FaultTimes, clock:
     return checked(CHECK_NAME, True, message)
 
 
-def of_data(data: DataWrites, times: FaultTimes, clock: Clock) -> Check:
+def of_data(data: DataWrites, times: FaultTimes, clock: WallClock) -> Check:
     """Check the writes to the database or queue that `--data` names, and that its registers are linearizable.
 
     A register is a single key that the clients read and overwrite. The check fails if a write was lost, duplicated,
@@ -136,7 +136,7 @@ def _counts(history: CallHistory, refused: int) -> str:
     return counts
 
 
-def _describe(found: Mapping[str, Sequence[int]], writes: Mapping[int, Call], clock: Clock) -> list[str]:
+def _describe(found: Mapping[str, Sequence[int]], writes: Mapping[int, Call], clock: WallClock) -> list[str]:
     descriptions = []
     for violation, numbers in found.items():
         text = f"{len(numbers):,} {violation} (keys {join_truncated(list(map(str, numbers)), MAX_LISTED_WRITES)})"
@@ -146,7 +146,7 @@ def _describe(found: Mapping[str, Sequence[int]], writes: Mapping[int, Call], cl
     return descriptions
 
 
-def _check_registers(operations: Sequence[RegisterOperation], clock: Clock) -> tuple[list[str], list[str]]:
+def _check_registers(operations: Sequence[RegisterOperation], clock: WallClock) -> tuple[list[str], list[str]]:
     """Return two lists of messages: a violation of linearizability, and the registers that could not be checked.
 
     The first list has at most one message, which counts the violations and describes the first.

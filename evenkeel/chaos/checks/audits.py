@@ -12,7 +12,6 @@ account may not list, both before and after, are excluded and named in the messa
 from __future__ import annotations
 
 import re
-import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
@@ -28,6 +27,7 @@ from evenkeel.audit.rehearsal.copying import workload_reference
 from evenkeel.audit.suites import READ_ONLY_SUITES
 from evenkeel.base.crash import raise_if_crash
 from evenkeel.base.profile import Profile
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.history.node_replacement import same_pool
@@ -242,15 +242,8 @@ def _renamed(finding: FindingKey, name: str, other: str) -> FindingKey:
 class Audits:
     """Runs the audits before and after each fault of a run, so that no fault is blamed for an earlier one's damage."""
 
-    def __init__(
-        self,
-        audit: Callable[[], AuditSummary],
-        clock: Callable[[], float] = time.monotonic,
-        sleep: Callable[[float], None] = time.sleep,
-    ) -> None:
+    def __init__(self, audit: Callable[[], AuditSummary]) -> None:
         self._audit = audit
-        self._clock = clock
-        self._sleep = sleep
         self._before: AuditSummary | None = None
         self._error = ""
 
@@ -269,11 +262,11 @@ class Audits:
         count only on those workloads and their callers, with their pods, Services and PodDisruptionBudgets. On the
         workloads that others have `changed`, only findings about a status count.
         """
-        started = self._clock()
+        started = clock.now()
         before = self._before
         self._before = None
         current = None
-        for _ in attempts(SETTLE_TIMEOUT_S, POLL_S, self._clock, self._sleep):
+        for _ in attempts(SETTLE_TIMEOUT_S, POLL_S):
             current = self._try_audit()
             if before is None or current is None or not current.evaluated:
                 break
@@ -287,7 +280,7 @@ class Audits:
                 CHECK_NAME, None, f"the audits could not run: {self._error or 'no control could be evaluated'}"
             )
         self._before = current
-        waited = f"{self._clock() - started:.1f} s after the fault"
+        waited = f"{clock.now() - started:.1f} s after the fault"
         if new:
             return checked(CHECK_NAME, False, f"new findings {waited}: {join_truncated(new, MAX_FINDINGS_SHOWN, '; ')}")
         forbidden = []  # kinds that this account may not list, before and after the fault

@@ -28,7 +28,7 @@ from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
 from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.history.calls import Call, CallHistory
-from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.leases import Election
 from evenkeel.chaos.history.metrics import Metrics, NoMetrics
 from evenkeel.chaos.history.poll_history import NEVER, PollHistory
@@ -118,7 +118,7 @@ class History(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenke
     applications: Sequence[Application]
     hits_application: bool
 
-    clock: Clock
+    clock: WallClock
     times: FaultTimes
     healthy_within_s: float
     has_rollback: bool

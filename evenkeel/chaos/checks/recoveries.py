@@ -14,14 +14,14 @@ from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.clients.outages import MAX_IGNORED_GAP_S
 from evenkeel.chaos.faults.observation import RecoveryStep
-from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.history.poll_history import MAX_POLL_GAP_S, PollHistory
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Phase, Verdict
 
 PHASE_ORDER = ("detected", "acted", "recovered")
 
 
-def phases(steps: Iterable[RecoveryStep], injected: float, clock: Clock) -> list[Phase]:
+def phases(steps: Iterable[RecoveryStep], injected: float, clock: WallClock) -> list[Phase]:
     """Return the steps that were seen, in order of time. Those from the same poll are in causal order."""
     seen = [
         Phase(

@@ -13,7 +13,7 @@ from statistics import median
 import msgspec
 from msgspec.structs import replace
 
-from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text, parse_timestamp
 from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, CpuUsage
 
@@ -82,7 +82,7 @@ def cpu_wait_since(readings: Sequence[CpuUsage | None], moment: float) -> float:
 
 
 def cpu_wait_of_fault(
-    readings: Sequence[CpuUsage | None], injected: float, targets: Sequence[Target], clock: Clock
+    readings: Sequence[CpuUsage | None], injected: float, targets: Sequence[Target], clock: WallClock
 ) -> float:
     """Return the higher of two values of `cpu_wait_since`: from the injection, and from the first too long outage.
 

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import math
 import threading
-import time
 
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.kube.connection.endpoint import Endpoint
@@ -38,7 +38,7 @@ def refresh_credentials(context: ExperimentContext, prober: Prober) -> None:
         while prober.alive:
             prober.update(endpoint(context))
             context.rest.client.login.refresh_ahead()
-            time.sleep(CREDENTIALS_POLL_S)
+            clock.sleep(CREDENTIALS_POLL_S)
 
     threading.Thread(target=feed, name="prober-credentials", daemon=True).start()
 
@@ -46,9 +46,7 @@ def refresh_credentials(context: ExperimentContext, prober: Prober) -> None:
 def is_lost(context: ExperimentContext) -> bool:
     """Return whether Evenkeel has no access to the API now, and has had none for over `API_ACCESS_LOST_TIMEOUT_S`."""
     lapses = context.rest.client.login.lapses
-    return (
-        bool(lapses) and lapses[-1].end == math.inf and time.monotonic() - lapses[-1].start > API_ACCESS_LOST_TIMEOUT_S
-    )
+    return bool(lapses) and lapses[-1].end == math.inf and clock.now() - lapses[-1].start > API_ACCESS_LOST_TIMEOUT_S
 
 
 def describe_lapse(rest: Rest, since: float) -> str:
@@ -58,6 +56,6 @@ def describe_lapse(rest: Rest, since: float) -> str:
     """
     for lapse in rest.client.login.lapses:
         if lapse.end - max(lapse.start, since) > MIN_ACCESS_LAPSE_S:
-            seconds = min(lapse.end, time.monotonic()) - lapse.start
+            seconds = min(lapse.end, clock.now()) - lapse.start
             return f"not measured for {seconds:.1f} s: {lapse.reason}; restore access and run the experiment again"
     return ""

@@ -5,11 +5,11 @@ Source: Kubernetes documentation, "Configure Liveness, Readiness and Startup Pro
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import suppress
 
 from evenkeel.base import progress
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, targeted
 from evenkeel.kube.objects.pod import Container, ContainerStatus, Pod, Probe
@@ -62,7 +62,7 @@ def await_liveness_probes(read_pods: Callable[[], Sequence[Pod]], ready_within_s
     for _ in attempts(ready_within_s, POLL_S):
         pods = [pod for pod in read_pods() if not pod.metadata.deletion_timestamp]
         if pods and all(pod.ready for pod in pods):
-            wait_out(until_liveness_probes_s(pods, time.time()))
+            wait_out(until_liveness_probes_s(pods, clock.unix_time()))
             return True
     return False
 

@@ -23,6 +23,7 @@ from msgspec.structs import replace
 
 from evenkeel.base import progress
 from evenkeel.base.crash import raise_if_crash, reporting_crashes
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.summary import Conclusion
@@ -161,7 +162,7 @@ class Block:
         """Start the clients, and record the present time as the start of a disruption that the caller causes."""
         with self._step():
             self.clients.start()
-            self.run.times.injected = self.run.times.proven = self.run.clock.now()
+            self.run.times.injected = self.run.times.proven = clock.now()
 
     def prepare(self) -> None:
         """Call `guard`, start the clients, choose the victim and record its rollback."""
@@ -228,7 +229,7 @@ class Block:
         with self._step():
             while self._endings:
                 recovery.take_ending(self.run, self._endings.pop())
-                self.run.times.injection_finished = self.run.clock.now()
+                self.run.times.injection_finished = clock.now()
 
     def wait_for_recovery(self, meanwhile: Callable[[], None] | None = None) -> None:
         """Wait until the cluster and the clients have recovered as far as they can while the fault is in place.
@@ -406,7 +407,7 @@ class Block:
         with suppress(Stopped):
             while self._endings and run.times.injection_finished < NEVER:
                 run.monitor.check()
-                run.times.rollback_started = min(run.times.rollback_started, run.clock.now())
+                run.times.rollback_started = min(run.times.rollback_started, clock.now())
                 recovery.take_ending(run, self._endings.pop())
 
     def _roll_back(self) -> None:
@@ -492,7 +493,7 @@ class Block:
         applications = context.all_applications
         if self.run.times.healthy < NEVER and not any(map(context.is_hit_by_others, applications)):
             for run in runs:
-                run.times.effects_ended = min(run.times.effects_ended, run.clock.now())
+                run.times.effects_ended = min(run.times.effects_ended, clock.now())
         elif in_place:
             in_place[-1]._inner_runs += runs
             in_place[-1].run.context.take_over(context)

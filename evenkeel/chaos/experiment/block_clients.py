@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from msgspec.structs import replace
 
 from evenkeel.base import progress
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -114,7 +115,7 @@ class Probes(BlockClients):
     @contextmanager
     def verifying(self) -> Iterator[None]:
         # A long injection, such as a drain, already starts replacement pods, so its CPU usage matters.
-        if self.run.clock.now() - self.run.times.injected >= LONG_INJECTION_S:
+        if clock.now() - self.run.times.injected >= LONG_INJECTION_S:
             self.measurement.read_cpu_usage(self.run)
         detection.audit(self.run, self.measurement, Stage.BEFORE_EFFECT)
         yield
@@ -127,7 +128,7 @@ class Probes(BlockClients):
     def after_recovery(self) -> None:
         edge_faults.await_reconnections(self.run, self.measurement)
         probing.cooldown(self.run)
-        own_traffic.finish(self.measurement, self.run.times.injected, self.run.clock.now())
+        own_traffic.finish(self.measurement, self.run.times.injected, clock.now())
 
     def read_evidence(self) -> None:
         final_checks.run_final_checks(self.run, self.measurement)

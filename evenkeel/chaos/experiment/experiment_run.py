@@ -18,7 +18,7 @@ from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.retries import Retries
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.history.observer import Observer
 from evenkeel.chaos.result import Check
@@ -63,7 +63,7 @@ class ExperimentRun(msgspec.Struct):
     profile: Profile
     observer: Observer
     id: str = ""
-    clock: Clock = msgspec.field(default_factory=Clock)
+    clock: WallClock = msgspec.field(default_factory=WallClock)
     monitor: Monitor = msgspec.field(default_factory=Monitor)
     session: SafetySession | None = None
 

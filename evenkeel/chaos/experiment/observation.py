@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Matrix
+from evenkeel.base.timing import clock
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.attribution import ObservedDisruption, find_disruptions
 from evenkeel.chaos.checks.history import client_keys, judging_keys
@@ -121,7 +122,7 @@ class ObservingClients(BlockClients):
         get_probe_pods = list if self._pods is None else self._pods.clients  # `list()` returns no pods
         baseline = Baseline(self._clock, self._prober, get_probe_pods, max_age_s=MAX_LAG_S + slowest_s)
         baseline.wait(length_s, BASELINE_TIMEOUT_S + slowest_s)
-        self._since = self._clock.now()
+        self._since = clock.now()
         self._suspended_s = sample.suspended_s()
 
     def stop(self) -> None:
@@ -151,7 +152,7 @@ class ObservingClients(BlockClients):
         The history has the outages of each observed request (a *subject*), and the disruptions that were seen in the
         cluster, such as drains. It also has the caller's `checks`, and further checks that say what was not observed.
         """
-        period = Interval(self._since, self._clock.now())
+        period = Interval(self._since, clock.now())
         was_current = self._follower.is_current
         cluster_read_gaps = self._follower.stop()
         if self._pods is not None:

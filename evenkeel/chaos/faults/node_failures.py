@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import time
 from collections import Counter
 from collections.abc import Callable, Sequence
 from functools import partial
 
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.context.aim import NamedNode, NamedZone
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -207,8 +207,8 @@ def wait_until_healthy(
     problems: Sequence[str] = ()
     for _ in attempts(timeout_s, every_s=0.2):
         problems = find_problems()
-        healthy_since = None if problems else healthy_since or time.monotonic()
-        if healthy_since is not None and time.monotonic() - healthy_since >= settle_s:
+        healthy_since = None if problems else healthy_since or clock.now()
+        if healthy_since is not None and clock.now() - healthy_since >= settle_s:
             return
     reason = "; ".join(problems) or "it was healthy only briefly"
     raise ClusterError(

@@ -6,6 +6,7 @@ import logging
 import threading
 from collections.abc import Callable
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence
 from evenkeel.chaos.safety.monitor import Stopped
@@ -56,4 +57,4 @@ class Retries:
                 except Exception as error:
                     self.problem = f"the fault was not kept up until the end of its block: {error!r}"
                     return
-            self._ended.wait(INTERVAL_S)
+            clock.wait(self._ended, INTERVAL_S)

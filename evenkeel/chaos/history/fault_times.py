@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-import time
-
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.history.poll_history import NEVER
 
 
 class FaultTimes(msgspec.Struct, kw_only=True):
     """Seconds on the monotonic clock, and `NEVER` (infinity) for what has not happened."""
 
-    started: float = msgspec.field(default_factory=time.monotonic)  # preflight began
+    started: float = msgspec.field(default_factory=clock.now)  # preflight began
     injected: float = NEVER  # the injection began
     injection_finished: float = NEVER
     proven: float = NEVER
@@ -29,14 +28,10 @@ class FaultTimes(msgspec.Struct, kw_only=True):
         return self.skipped_s if start <= self.evicted_early < end else 0.0
 
 
-class Clock(msgspec.Struct, frozen=True):
-    """The monotonic clock that all measurements use, with a fixed offset to the wall clock for display."""
+class WallClock(msgspec.Struct, frozen=True):
+    """Converts monotonic times for display, with the offset that the wall clock had when the run began."""
 
-    offset_s: float = msgspec.field(default_factory=lambda: time.time() - time.monotonic())
-
-    def now(self) -> float:
-        """Return the monotonic time in seconds."""
-        return time.monotonic()
+    offset_s: float = msgspec.field(default_factory=lambda: clock.unix_time() - clock.now())
 
     def to_unix_time(self, monotonic_s: float) -> float:
         """Convert a monotonic time to Unix time."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import threading
-import time
 from collections import deque
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
@@ -13,6 +12,7 @@ from typing import Generic, NamedTuple, TypeVar
 
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.history.cluster_history import MAX_RECORDS, SETTLE_S, ClusterHistory, Seen
 from evenkeel.kube.objects.base import Object, ObjectList
 from evenkeel.kube.objects.cluster import Node
@@ -63,7 +63,7 @@ class _Collection(Generic[T]):
     update: Callable[[T, Seen], None]
     remove: Callable[[T, Seen], None]
     version: str = ""  # empty: it must be listed
-    known_at: float = field(default_factory=time.monotonic)  # when the history was last known to be current
+    known_at: float = field(default_factory=clock.now)  # when the history was last known to be current
     listing_since: float = inf
     fastest_list_s: float = inf
     failure: str = ""
@@ -71,7 +71,7 @@ class _Collection(Generic[T]):
     @property
     def problem(self) -> str:
         """Why the history may be out of date now; empty if it is not."""
-        return self.failure or ("slow response" if time.monotonic() - self.listing_since > SLOW_LIST_S else "")
+        return self.failure or ("slow response" if clock.now() - self.listing_since > SLOW_LIST_S else "")
 
 
 class Follower:
@@ -126,7 +126,7 @@ class Follower:
         Services or workloads in `ignoring` may be stuck while starting or terminating.
         """
         with self.lock:
-            is_quiet = time.monotonic() > max(since, self.history.pods_changed) + SETTLE_S
+            is_quiet = clock.now() > max(since, self.history.pods_changed) + SETTLE_S
             return is_quiet and self.is_current and set(self.history.unsettled()) <= set(ignoring)
 
     def stop(self) -> list[ReadGap]:
@@ -153,7 +153,7 @@ class Follower:
                     self._watch(collection)
                 else:
                     self._list(collection)
-                self._stopped.wait(0.05 if may_watch else max(POLL_S, POLL_PAUSES * collection.fastest_list_s))
+                clock.wait(self._stopped, 0.05 if may_watch else max(POLL_S, POLL_PAUSES * collection.fastest_list_s))
             except Exception as error:  # a thread that died would look like a cluster in which nothing happens
                 status = error.status if isinstance(error, RestError) else 0
                 if watching and status == FORBIDDEN:
@@ -163,22 +163,22 @@ class Follower:
                 collection.failure = f"status {status}" if status else "no usable response"
                 collection.version = ""
                 may_watch = True  # try watching again, as an earlier 403 may have come from a starting API server
-                self._stopped.wait(RETRY_S)
+                clock.wait(self._stopped, RETRY_S)
 
     def _list(self, collection: _Collection[T]) -> None:
         """List all objects of a collection, and pass the list to the history, which records the differences."""
-        requested = collection.listing_since = time.monotonic()
+        requested = collection.listing_since = clock.now()
         kind = ObjectList[collection.kind]  # type: ignore[name-defined]
         listed = self._rest.get(collection.path, kind, timeout_s=LIST_TIMEOUT_S)
         with self.lock:
             if not self._stopped.is_set():
-                collection.replace(listed.items, Seen(collection.known_at, time.monotonic()))
+                collection.replace(listed.items, Seen(collection.known_at, clock.now()))
                 self._close_gap(collection)
                 collection.version = listed.metadata.resource_version
                 # The list is at least as recent as the request. If the request was slow, the client has probably
                 # retried it, so the list counts as no older than `SLOW_LIST_S`.
-                collection.known_at = max(requested, time.monotonic() - SLOW_LIST_S)
-                collection.fastest_list_s = min(collection.fastest_list_s, time.monotonic() - requested)
+                collection.known_at = max(requested, clock.now() - SLOW_LIST_S)
+                collection.fastest_list_s = min(collection.fastest_list_s, clock.now() - requested)
 
     def _watch(self, collection: _Collection[T]) -> None:
         """Pass the events of one watch request to the history, until the request ends or its version has expired."""
@@ -189,7 +189,7 @@ class Follower:
             "timeoutSeconds": WATCH_S,
         }
         for event in self._rest.watch(collection.path, _Event, query, timeout_s=WATCH_S + 5):
-            now = time.monotonic()
+            now = clock.now()
             with self.lock:
                 if event.type == "ERROR" or self._stopped.is_set():  # the server no longer has that version
                     collection.version = ""
@@ -200,11 +200,11 @@ class Follower:
                     record(changed, Seen(now, now))
                 collection.version = msgspec.json.decode(event.object, type=_Versioned).metadata.resource_version
                 collection.known_at = now
-        collection.known_at = time.monotonic()
+        collection.known_at = clock.now()
 
     def _close_gap(self, collection: _Collection[T]) -> None:
         """Record a gap if the collection could not be read until now, and clear its error."""
         if problem := collection.problem:
             reason = f"{collection.name} could not be read ({problem})"
-            self._gaps.append(ReadGap(collection.known_at, time.monotonic() - collection.known_at, reason))
+            self._gaps.append(ReadGap(collection.known_at, clock.now() - collection.known_at, reason))
         collection.failure, collection.listing_since = "", inf

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import time
-
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.kube.objects.cluster import VersionedLease
 from evenkeel.kube.rest import POLL_TIMEOUT_S, WATCH_CACHE_QUERY, Rest, RestError
 
@@ -149,7 +148,7 @@ class ElectionPoller:
 
 def _election(lease: VersionedLease) -> Election:
     return Election(
-        at=time.monotonic(),
+        at=clock.now(),
         name=lease.name,
         holder=lease.spec.holder_identity or "",
         transitions=lease.spec.lease_transitions or 0,

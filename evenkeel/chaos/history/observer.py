@@ -11,13 +11,13 @@ from __future__ import annotations
 
 import logging
 import threading
-import time
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any
 
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.leases import Election, ElectionPoller
@@ -107,7 +107,7 @@ class Observer:
     @property
     def until(self) -> float:
         """The monotonic time at which polling stopped, or the current time while it continues."""
-        return min(time.monotonic(), self._stopped)
+        return min(clock.now(), self._stopped)
 
     def poll_history(self, kind: str) -> PollHistory:
         """Return the polls of one of `kinds` so far. The history of any other kind is empty."""
@@ -144,16 +144,16 @@ class Observer:
         history = self._histories[poller.name]
         previous: dict[str, Any] = {}
         while not self._stop.is_set():
-            started = time.monotonic()
+            started = clock.now()
             try:
                 current = dict(poller.poll())
             except ClusterError as error:  # expected while the fault affects the API
-                history.failed.append((time.monotonic(), str(error)))
+                history.failed.append((clock.now(), str(error)))
             except Exception as error:  # an unexpected response must not end the polling
                 logger.warning("reading %s failed", poller.name, exc_info=True)
-                history.failed.append((time.monotonic(), f"{type(error).__name__}: {error}"))
+                history.failed.append((clock.now(), f"{type(error).__name__}: {error}"))
             else:
-                now = time.monotonic()
+                now = clock.now()
                 self._changes += [
                     Change(at=now, subject=subject, old=previous.get(subject), new=current.get(subject))
                     for subject in {**previous, **current}
@@ -161,7 +161,7 @@ class Observer:
                 ]
                 previous = current
                 history.succeeded.append(now)
-            self._stop.wait(max(0.0, poller.every_s - (time.monotonic() - started)))
+            clock.wait(self._stop, max(0.0, poller.every_s - (clock.now() - started)))
 
     def _default_pollers(self, selector: LabelSelector | None, light: bool) -> list[Poller]:
         """Return the pollers that every experiment uses.

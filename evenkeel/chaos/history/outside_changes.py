@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import logging
 import threading
-import time
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
 from enum import Enum, auto
@@ -14,6 +13,7 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.kube import field_managers
 from evenkeel.kube.merging import changed_paths, value_at
 from evenkeel.kube.rest import POLL_TIMEOUT_S, Rest, RestError
@@ -143,7 +143,7 @@ class OwnWrites:
         try:
             yield
         finally:
-            self.until = time.monotonic()
+            self.until = clock.now()
 
 
 class ChangeWatcher:
@@ -186,12 +186,12 @@ class ChangeWatcher:
             self._watched.clear()
 
     def _keep_reading(self) -> None:
-        while not self._stopped.wait(POLL_S * max(1, len(self._watched))):
+        while not clock.wait(self._stopped, POLL_S * max(1, len(self._watched))):
             self.read()
 
     def _read(self, path: str) -> None:
         """Read one object, and record what others have changed in it since the previous reading."""
-        began = time.monotonic()
+        began = clock.now()
         new = self._rest.find(path, Manifest, timeout_s=POLL_TIMEOUT_S)
         previously_read, old = self._latest.pop(path, (began, {}))
         if new:
@@ -203,4 +203,4 @@ class ChangeWatcher:
         elif old and new:
             changes = between(old, new, self._watched[path], was_writing=self._own_writes.until >= previously_read)
         for change in changes:
-            self._record(msgspec.structs.replace(change, path=path, after=previously_read, before=time.monotonic()))
+            self._record(msgspec.structs.replace(change, path=path, after=previously_read, before=clock.now()))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
@@ -15,6 +14,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.crash import raise_if_crash
 from evenkeel.base.profile import Profile
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import find_experiment
@@ -192,7 +192,7 @@ class LoadContext:
 
     def mark(self, kind: str, what: str, at: float | None = None) -> float:
         """Add a mark to the timeline, and return its time. `at` defaults to now."""
-        self.marks.append(TimelineMark(at=time.monotonic() if at is None else at, kind=kind, what=what))
+        self.marks.append(TimelineMark(at=clock.now() if at is None else at, kind=kind, what=what))
         return self.marks[-1].at
 
     def wait(self, description: str, condition: Callable[[], bool], within_s: float, every_s: float = 0.1) -> None:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import time
 from contextlib import ExitStack
 
 from evenkeel.base.profile.fields import MonitoringServer
+from evenkeel.base.timing import clock
 from evenkeel.chaos.load.apply import Applier
 from evenkeel.chaos.load.context import LoadContext, NotApplicableError
 from evenkeel.chaos.load.load_block import LoadTestError
@@ -68,7 +68,7 @@ def deploy_scraped_gateway(context: LoadContext, retries: int = GATEWAY_RETRIES)
         server = Prometheus(MonitoringServer(url=prometheus_url))
         up = f'sum(up{{namespace="{context.namespace}"}})'
         description = f"Prometheus scrapes the {len(pods)} pods of the gateway"
-        context.wait(description, lambda: server.value(up, time.time()) == len(pods), _SCRAPE_TIMEOUT_S, 0.5)
+        context.wait(description, lambda: server.value(up, clock.unix_time()) == len(pods), _SCRAPE_TIMEOUT_S, 0.5)
 
 
 def _install(context: LoadContext) -> None:

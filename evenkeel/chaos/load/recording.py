@@ -13,7 +13,7 @@ from evenkeel.base.result.loads import Load
 from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.clients.traffic.objectives import Reading
 from evenkeel.chaos.clients.traffic.recording import LocustRun
-from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.load import generator
 from evenkeel.chaos.load.sampler import WorkloadSample
@@ -186,7 +186,7 @@ class LoadHistory(msgspec.Struct, kw_only=True, tag_field="format", tag="evenkee
     experiment: Load
     policy: Profile
     client_keys: Mapping[str, int] = {}
-    clock: Clock
+    clock: WallClock
     record: ExperimentRecord = ExperimentRecord()  # why the scenario did not run to its end, if so
     began: float = 0.0
     ended: float = 0.0

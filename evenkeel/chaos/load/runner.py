@@ -7,7 +7,6 @@ measurements of the test, from which the verdict is computed.
 from __future__ import annotations
 
 import secrets
-import time
 from contextlib import suppress
 from pathlib import Path
 
@@ -15,6 +14,7 @@ import msgspec
 
 from evenkeel.base import progress
 from evenkeel.base.result.loads import Load as Result
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
 from evenkeel.chaos.checks.history import client_keys, judging_keys
@@ -119,7 +119,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         target=str(settings.app) if own_service else "",
         driver=cluster.provider,
         verdict=UNKNOWN,
-        started=timestamp(time.time()),
+        started=timestamp(clock.unix_time()),
     )
     traffic_preflight.check(settings)
     history = LoadHistory(
@@ -146,7 +146,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     except (ClusterError, TrafficError, LedgerError, GuardError, JournalError, RollbackError) as error:
         result.reason_code = block.conclusion().measured.reason_code
         history.record = ExperimentRecord(problems=(f"{type(error).__name__.removesuffix('Error')}: {error}",))
-    result.finished = timestamp(time.time())
+    result.finished = timestamp(clock.unix_time())
     _save(history, settings)
     result = judge(history, history.policy)
     contention = starvation.contention(history.cpu_usage)
@@ -165,7 +165,7 @@ def _record(run: ExperimentRun, scenario: LoadScenario, context: LoadContext, hi
 
     def start_objectives() -> None:
         own_traffic.start_objectives(run, measurement)
-        history.began = time.monotonic()
+        history.began = clock.now()
 
     try:
         # This variant waits until the service is idle, so no other traffic may run. Only the objectives are read, from
@@ -174,9 +174,9 @@ def _record(run: ExperimentRun, scenario: LoadScenario, context: LoadContext, hi
             context.on_baseline = start_objectives
         else:
             own_traffic.start(run, measurement, lambda: request_limit(run.profile, scenario.controls[0]))
-        history.began = time.monotonic()
+        history.began = clock.now()
         scenario.run(context)
-        history.ended = time.monotonic()
+        history.ended = clock.now()
         own_traffic.finish(measurement, history.began, history.ended)
         history.locust = None if measurement.traffic is None else measurement.traffic.finish()
         history.objectives = measurement.objective_readings

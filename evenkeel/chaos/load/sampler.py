@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import logging
 import threading
-import time
 from collections import Counter
 from collections.abc import Mapping
 from typing import Any
 
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.application import DEPLOYMENT, Application, owns
 from evenkeel.chaos.context.experiment_context import is_rolling_out
 from evenkeel.chaos.faults.pods.revisions import replicas_by_revision
@@ -104,7 +104,7 @@ def sample_workload(
     Raises:
         RestError: An API request failed.
     """
-    at = time.monotonic()
+    at = clock.now()
     namespace = workload.namespace
     deployment = rest.get(workload.deployment_path, Deployment, timeout_s=REQUEST_TIMEOUT_S)
     pods = rest.items(resource_path("pods", namespace), Pod, timeout_s=REQUEST_TIMEOUT_S)
@@ -161,11 +161,11 @@ class Sampler:
 
     def _watch(self) -> None:
         """Append a sample at each interval until the sampler is stopped. A failed read gives a sample with an error."""
-        due = time.monotonic()
+        due = clock.now()
         metrics_read_at = 0.0
         cores = dict[str, float]()
         while not self._stopped.is_set():
-            at = time.monotonic()
+            at = clock.now()
             if at - metrics_read_at >= METRICS_INTERVAL_S:
                 metrics_read_at = at
                 cores = self._read_cpu_usage()
@@ -174,8 +174,8 @@ class Sampler:
             except Exception as error:  # an unexpected response must not end the sampling
                 logger.debug("reading %s failed", self.workload, exc_info=True)
                 self.samples.append(WorkloadSample(at=at, read_error=str(error) or type(error).__name__))
-            due = max(due + self._interval, time.monotonic())
-            self._stopped.wait(due - time.monotonic())
+            due = max(due + self._interval, clock.now())
+            clock.wait(self._stopped, due - clock.now())
 
     def _read_cpu_usage(self) -> dict[str, float]:
         """Return the CPU cores in use by pod name, or an empty dict if the metrics API gives no usable response."""

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import logging
-import time
 from typing import Literal
 
 from msgspec.structs import replace
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.context.monitoring import named_url, prometheus_for
 from evenkeel.chaos.load.context import LoadContext
@@ -47,7 +47,7 @@ def wait_for_removed_pods(context: LoadContext, subject: SampledDeployment) -> N
 
     def are_forgotten() -> bool:
         # No sample of the last `lag_s` seconds may have more pods than the Deployment wants now.
-        recent = [sample for sample in samples if sample.at >= time.monotonic() - lag_s and not sample.read_error]
+        recent = [sample for sample in samples if sample.at >= clock.now() - lag_s and not sample.read_error]
         return all(len(sample.pods) <= (recent[-1].desired_replicas or 0) for sample in recent)
 
     wait_until(are_forgotten, lag_s + MAX_SHUTDOWN_S)
@@ -63,8 +63,8 @@ def record(context: LoadContext, subject: SampledDeployment, peak_start: float) 
         if prometheus is None:
             return
         # `now` and `peak_at` are Unix times on Prometheus' clock. The result is converted back to the monotonic clock.
-        now = prometheus.clock().ahead_s + time.time()
-        peak_at = now - (time.monotonic() - peak_start)
+        now = prometheus.clock().ahead_s + clock.unix_time()
+        peak_at = now - (clock.now() - peak_start)
         pods = _ready_pods(prometheus, _facts(context, subject), peak_at - LOOKBACK_S, now)
     except (PrometheusError, RestError) as error:
         logger.warning("the scaling of %s/%s is not confirmed: %s", subject.namespace, subject.deployment, error)

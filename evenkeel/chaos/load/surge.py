@@ -9,13 +9,13 @@ target, so 1.0 is exactly on target. `context.values` has the measurements that 
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from statistics import fmean
 
 from evenkeel.base import progress
 from evenkeel.base.profile.fields import MAX_LOCUST_USERS
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.durations import duration_s
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
@@ -120,7 +120,7 @@ class Surge:
         shortfalls = []
         for traffic in candidates:
             locust = self._start(traffic)
-            working_since = time.monotonic()
+            working_since = clock.now()
             if traffic is candidates[0]:
                 context.on_baseline()
             peak_start = self._add_users(locust)
@@ -174,7 +174,7 @@ class Surge:
         while users is not None:
             locust.set_users(users)
             progress.report(f"loading {self._subject} with {locust.level}")
-            raised_at = time.monotonic()
+            raised_at = clock.now()
             usage = self._wait_for_decision()
             generator_cores = fmean(second.cpu for second in locust.seconds()[-WARMUP_S:])
             # Without metrics, there is no way to choose a next step, so this load counts as the peak.
@@ -210,7 +210,7 @@ class Surge:
         Return the CPU usage as a multiple of the target, or None without metrics. The usage is the mean of all
         readings, because a single reading may be off by a third, and too much load would saturate the machine.
         """
-        since = time.time() + POLL_S  # when the new users run
+        since = clock.unix_time() + POLL_S  # when the new users run
         readings = []
         for _ in attempts(self._decision_s, POLL_S):
             if (usage := self._usage(since)) is not None:
@@ -229,16 +229,16 @@ class Surge:
         """
         deadline = peak_start + total_s(self._context.scaling.until_ready(STEPS)) + SERVING_S
         cpu_counters = self._context.cluster.cpu_usage()
-        for _ in attempts(deadline - time.monotonic(), POLL_S):
-            if cpu_counters is not None and time.monotonic() > cpu_counters.sampled_at + CPU_WINDOW_S:
+        for _ in attempts(deadline - clock.now(), POLL_S):
+            if cpu_counters is not None and clock.now() > cpu_counters.sampled_at + CPU_WINDOW_S:
                 cpu_counters = self._record_cpu_wait(cpu_counters)
-            end = time.monotonic() - 1  # Locust has not yet reported the last second
+            end = clock.now() - 1  # Locust has not yet reported the last second
             recent = [sample for sample in self._samples if sample.at >= end - SERVING_S and not sample.read_error]
             if recent and all(sample.ready == sample.desired_replicas != self._minimum for sample in recent):
                 track = ServiceRecording(name="", seconds=locust.seconds())
                 if track.latency_recovery_time(peak_start, end, self._latency_target_s) is not None:
                     return end
-        return time.monotonic()
+        return clock.now()
 
     def _record_cpu_wait(self, earlier: CpuUsage) -> CpuUsage | None:
         """Record how much processes have waited for a CPU since `earlier`, if that is the highest share so far.
@@ -255,7 +255,7 @@ class Surge:
 
         Return the seconds that were saved by shortening the scale-down window.
         """
-        scaling, since = self._context.scaling, time.monotonic()
+        scaling, since = self._context.scaling, clock.now()
         with scale_down_window.shortened(self._context, self._subject) as skipped_s:
             within_s = total_s(scaling.until_decision(scaling.down, STEPS)) - skipped_s + SETTLED_S
             _wait(lambda: has_settled(self._samples, since, self._minimum), min(within_s, MAX_DURATION_S))

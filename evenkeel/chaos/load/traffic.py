@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 import os
-import time
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -17,6 +16,7 @@ from msgspec.structs import replace
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.installation import content
 from evenkeel.base.profile import fields, matches_any_glob
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.traffic.locustfile import IMPORT_TIMEOUT_S, LOCAL_HOSTS, Locust, Shape
 from evenkeel.chaos.load import seconds
@@ -166,7 +166,7 @@ class RunningTraffic:
         that is recorded in `failure`.
         """
         if not self._locust.exit_reason:
-            self._stopped_at = time.monotonic()
+            self._stopped_at = clock.now()
             terminate_group(self.pid, grace_s)
         elif self._stopped_at == math.inf:
             self.failure = self._locust.failure

@@ -11,10 +11,10 @@ from __future__ import annotations
 import logging
 import secrets
 import threading
-import time
 from datetime import UTC, datetime
 from typing import NamedTuple
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.safety import lever, records, run_namespace
 from evenkeel.chaos.safety.rollback import rollback_action
@@ -87,9 +87,9 @@ class RunLease:
         too, because a live holder would create it again. Raises `RestError`.
         """
         first = self._rest.find(self._path, VersionedLease)
-        started = time.monotonic()
+        started = clock.now()
         while (current := self._rest.find(self._path, VersionedLease)) == first:
-            watched_s = time.monotonic() - started
+            watched_s = clock.now() - started
             remaining_s = _duration_s(first) - max(watched_s, abs(_age_s(first))) if first else 0.0
             if watched_s >= EXPIRY_CONFIRMATION_S:
                 if first and remaining_s > DURATION_S:
@@ -97,7 +97,7 @@ class RunLease:
                 if remaining_s <= 0 and self._replace(first):
                     self._keep_renewing()
                     return None
-            time.sleep(POLL_INTERVAL_S)
+            clock.sleep(POLL_INTERVAL_S)
         return Holder((current and current.spec.holder_identity) or "another process")
 
     def _replace(self, lease: VersionedLease | None) -> bool:
@@ -175,7 +175,7 @@ class RunLease:
             raise LeaseBusyError(f"{self.namespace}/{LEASE_NAME} is held by {lease.spec.holder_identity} now")
 
     def _renew(self) -> None:
-        while not self._ended.wait(RENEW_INTERVAL_S) and self.renew():
+        while not clock.wait(self._ended, RENEW_INTERVAL_S) and self.renew():
             pass
 
     def _write(

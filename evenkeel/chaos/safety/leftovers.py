@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import signal
-import time
 from collections.abc import Iterable, Mapping, Sequence
 from enum import StrEnum
 from pathlib import Path
@@ -12,6 +11,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.safety.heal import due, heal
 from evenkeel.chaos.safety.journal import (
@@ -147,7 +147,7 @@ def roll_back(
             return reopen({**reference, "kubeconfig": str(cluster.kubeconfig), "context": cluster.context or ""})
         return reopen(reference)
 
-    deadline = time.monotonic() + timeout_s
+    deadline = clock.now() + timeout_s
     journal = Journal(leftover.journal)
     changes = leftover.changes
     leftover, is_ending = _after_cancellation(leftover, timeout_s)
@@ -166,7 +166,7 @@ def roll_back(
             return HealedRun(run=leftover.run, state=leftover.state, advice=f"{advice}`kill {owner.process.pid}`")
         # The runner is dead, and its watchdog is still retrying. Wait for the watchdog, or else kill it.
         if not take_over:
-            if any(not journal.pending() for _ in attempts(max(0.0, deadline - time.monotonic()), POLL_INTERVAL_S)):
+            if any(not journal.pending() for _ in attempts(max(0.0, deadline - clock.now()), POLL_INTERVAL_S)):
                 return HealedRun(run=leftover.run, state=leftover.state, undone=leftover.changes)
             log = leftover.journal.with_suffix(".watchdog.log")
             advice = (
@@ -179,7 +179,7 @@ def roll_back(
             os.kill(owner.process.pid, signal.SIGKILL)  # it ignores every signal that could end it by accident
             await_end(owner.process)
     journal.open(HEAL_ROLE)
-    result = heal(journal, HEAL_ROLE, timeout_s=max(0.0, deadline - time.monotonic()), open_cluster=open_cluster)
+    result = heal(journal, HEAL_ROLE, timeout_s=max(0.0, deadline - clock.now()), open_cluster=open_cluster)
     return HealedRun(run=leftover.run, state=State.DEAD, undone=result.undone, failed=result.failed + result.incomplete)
 
 

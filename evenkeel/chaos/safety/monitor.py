@@ -9,11 +9,12 @@ from __future__ import annotations
 
 import signal
 import threading
-import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 
 import msgspec
+
+from evenkeel.base.timing import clock
 
 STOP_SIGNAL = signal.SIGURG  # ignored by default, so a late one is harmless; Chaos Toolkit uses SIGUSR1 and SIGUSR2
 POLL_S = 0.5
@@ -50,10 +51,10 @@ def evaluate(condition: StopCondition) -> Trigger | None:
     try:
         observed = condition.evaluate()
     except Exception as error:
-        return Trigger(f"{condition.name} could not be evaluated: {error}", met=False, at=time.monotonic())
+        return Trigger(f"{condition.name} could not be evaluated: {error}", met=False, at=clock.now())
     if not observed:
         return None
-    return Trigger(f"{condition.name}: {observed}", met=True, at=time.monotonic(), condition=condition.name)
+    return Trigger(f"{condition.name}: {observed}", met=True, at=clock.now(), condition=condition.name)
 
 
 class Monitor:
@@ -110,7 +111,7 @@ class Monitor:
 
     def stop(self, message: str) -> None:
         """Raise `Stopped` for a condition that the experiment itself has seen to be met."""
-        self.trigger = self.trigger or Trigger(message, met=True, at=time.monotonic())
+        self.trigger = self.trigger or Trigger(message, met=True, at=clock.now())
         self.check()
 
     def check(self) -> None:
@@ -142,7 +143,7 @@ class Monitor:
         `GRACE_PERIOD_S`, a timer calls `roll_back`.
         """
         while (trigger := evaluate(condition)) is None:
-            if ended.wait(POLL_S):
+            if clock.wait(ended, POLL_S):
                 return
         if ended.is_set() or self.trigger is not None:
             return
@@ -153,7 +154,7 @@ class Monitor:
         while self._watches:
             if self._may_interrupt:
                 signal.pthread_kill(threading.main_thread().ident or 0, STOP_SIGNAL)
-            time.sleep(SIGNAL_RESEND_INTERVAL_S)
+            clock.sleep(SIGNAL_RESEND_INTERVAL_S)
         fallback.cancel()
 
     def _interrupt(self, *_: object) -> None:

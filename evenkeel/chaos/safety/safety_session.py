@@ -18,6 +18,7 @@ import time
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.safety import earlier_runs, interrupt, lease, lever, records, run_namespace
 from evenkeel.chaos.safety.guard import Guard, GuardError
 from evenkeel.chaos.safety.heal import HealResult, heal
@@ -116,7 +117,7 @@ class SafetySession:
 
     def _watch_lever(self, rest: Rest) -> None:
         """Interrupt the run once the lever is pulled. API errors are ignored, because a fault may cause them."""
-        while not self._ended.wait(LEVER_POLL_S):
+        while not clock.wait(self._ended, LEVER_POLL_S):
             with suppress(RestError):
                 pulled = lever.stops(rest, self._cluster.confined_to, cached=True, timeout_s=LEVER_POLL_S)
                 if pulled and not self._ended.is_set():
@@ -129,7 +130,7 @@ class SafetySession:
     def _note_ending(self, earlier_requests: int) -> None:
         """Note in the journal when this process is asked to end, so that `evenkeel cluster heal` waits for it."""
         while len(interrupt.requests_to_end) == earlier_requests:
-            if self._ended.wait(SIGNAL_POLL_S) and len(interrupt.requests_to_end) == earlier_requests:
+            if clock.wait(self._ended, SIGNAL_POLL_S) and len(interrupt.requests_to_end) == earlier_requests:
                 return
         with suppress(JournalError):
             self.journal.open(ENDING_ROLE)

@@ -10,7 +10,6 @@ import copy
 import secrets
 import socket
 import tempfile
-import time
 from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -18,6 +17,7 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.base import progress
+from evenkeel.base.timing import clock
 from evenkeel.chaos.safety import lease, portable, records, run_namespace
 from evenkeel.chaos.safety.heal import heal
 from evenkeel.chaos.safety.journal import HEAL_ROLE, Journal
@@ -113,7 +113,7 @@ def roll_back(
         return [recorded for recorded in found if recorded.home == home and recorded.run in runs]
 
     own = RunLease(rest, f"heal-{secrets.token_hex(3)} on {socket.gethostname()}", home)
-    deadline = time.monotonic() + timeout_s + lease.DURATION_S
+    deadline = clock.now() + timeout_s + lease.DURATION_S
     while found := current():
         progress.report(f"watching the Lease in namespace {home}, to see whether {found[0].run} is alive")
         try:
@@ -127,7 +127,7 @@ def roll_back(
                 with suppress(RestError):  # it expires
                     own.release()
         is_a_recorded_run = any(holder.identity in recorded.holders for recorded in find(rest, cluster.confined_to))
-        if is_a_recorded_run or any(holder.identity in run.holders for run in found) or time.monotonic() > deadline:
+        if is_a_recorded_run or any(holder.identity in run.holders for run in found) or clock.now() > deadline:
             return [_left_to(holder, recorded) for recorded in found]
         # Another healer is at work, or the run has just ended.
     return []

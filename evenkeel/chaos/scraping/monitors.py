@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import re
-import time
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
@@ -13,6 +12,7 @@ from typing import Any
 from evenkeel.audit.lifecycle.monitoring import Monitor
 from evenkeel.base import progress
 from evenkeel.base.profile.fields import MonitoringServer
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.scraping import jobs
@@ -76,7 +76,7 @@ def define_kinds(cluster: Cluster, documents: Sequence[Document]) -> None:
         rest.post("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definition)
     for _ in attempts(TARGETS_TIMEOUT_S, every_s=1.0):
         if len(mappings(rest.find(f"/apis/{MONITORING}/v1", dict), "resources")) >= len(missing):
-            time.sleep(PROPAGATION_S)
+            clock.sleep(PROPAGATION_S)
             return
 
 

@@ -7,7 +7,7 @@ start from (`template`). It returns the resulting paths as `Artifacts`.
 Read `prepare.py` first.
 """
 
-from evenkeel.kube.artifacts.tools import ArtifactError
+from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.lab.artifacts.artifacts import Artifacts
 from evenkeel.lab.artifacts.prepare import absent, prepare
 

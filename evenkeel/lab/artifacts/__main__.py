@@ -13,7 +13,7 @@ import shutil
 import sys
 import time
 
-from evenkeel.kube.artifacts.cache import cache_root
+from evenkeel.artifacts.cache import cache_root
 from evenkeel.lab.artifacts import ArtifactError, absent, prepare
 from evenkeel.lab.artifacts.extras.catalogue import EXTRAS
 from evenkeel.lab.artifacts.extras.extra import archive

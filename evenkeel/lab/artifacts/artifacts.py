@@ -8,7 +8,7 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.kube.artifacts.tools import ArtifactError, Progress, architecture, run_tool
+from evenkeel.artifacts.tools import ArtifactError, Progress, architecture, run_tool
 
 __all__ = ["ArtifactError", "Artifacts", "Progress", "architecture", "run_tool"]
 

@@ -16,8 +16,8 @@ from pathlib import Path
 
 from filelock import FileLock
 
-from evenkeel.kube.artifacts.cache import cache_root, ensure_entry, key
-from evenkeel.kube.artifacts.tools import ArtifactError, Progress, run_tool
+from evenkeel.artifacts.cache import cache_root, ensure_entry, key
+from evenkeel.artifacts.tools import ArtifactError, Progress, run_tool
 
 PACKAGES: tuple[str, ...] = (
     "catatonit",

@@ -5,7 +5,7 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-from evenkeel.kube.artifacts.tools import ArtifactError, run_tool
+from evenkeel.artifacts.tools import ArtifactError, run_tool
 
 JRE_PACKAGE = "default-jre-headless"  # the Debian package
 MAVEN_FILES_DIR = Path(__file__).parent / "maven"

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.kube.artifacts import binaries, conda_kubernetes, downloads
-from evenkeel.kube.artifacts.cache import cache_root, ensure_entry, key, lock
-from evenkeel.kube.artifacts.tools import ArtifactError, Progress
+from evenkeel.artifacts import binaries, conda_kubernetes, downloads
+from evenkeel.artifacts.cache import cache_root, ensure_entry, key, lock
+from evenkeel.artifacts.tools import ArtifactError, Progress
 from evenkeel.kube.clusters import versions
 from evenkeel.lab.artifacts import debian, dockersave, images, programs, requirements, template
 from evenkeel.lab.artifacts.artifacts import Artifacts

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from evenkeel.kube.artifacts.tools import ArtifactError
+from evenkeel.artifacts.tools import ArtifactError
 
 # The argument with which each program is started as a check.
 PROGRAMS = {

@@ -7,8 +7,8 @@ import platform
 import shutil
 from pathlib import Path
 
-from evenkeel.kube.artifacts.cache import cache_root
-from evenkeel.kube.artifacts.tools import ArtifactError
+from evenkeel.artifacts.cache import cache_root
+from evenkeel.artifacts.tools import ArtifactError
 
 _GIB = 1 << 30
 DISK_BYTES_TO_BUILD = 12 * _GIB  # Go's caches are most of it

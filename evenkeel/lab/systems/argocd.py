@@ -12,9 +12,9 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.kube.artifacts import gotools
-from evenkeel.kube.artifacts.products import Binary, Product
-from evenkeel.kube.artifacts.tools import Progress
+from evenkeel.artifacts import gotools
+from evenkeel.artifacts.products import Binary, Product
+from evenkeel.artifacts.tools import Progress
 from evenkeel.lab.artifacts.artifacts import Artifacts
 from evenkeel.lab.artifacts.dockersave import Recipe
 from evenkeel.lab.artifacts.extras import haproxy, packages

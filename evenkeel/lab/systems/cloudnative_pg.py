@@ -10,9 +10,9 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.kube.artifacts import gotools
-from evenkeel.kube.artifacts.products import Binary, Product
-from evenkeel.kube.artifacts.tools import Progress, architecture
+from evenkeel.artifacts import gotools
+from evenkeel.artifacts.products import Binary, Product
+from evenkeel.artifacts.tools import Progress, architecture
 from evenkeel.lab.artifacts.artifacts import Artifacts
 from evenkeel.lab.artifacts.dockersave import PATH, Recipe
 from evenkeel.lab.artifacts.extras import packages, program

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from evenkeel.kube.artifacts.conda import Package
+from evenkeel.artifacts.conda import Package
 from evenkeel.kube.clusters.systems import LeaderProbe, SystemAccess
 from evenkeel.lab.artifacts.extras import program
 from evenkeel.lab.systems.system import LeaderElectedSystem

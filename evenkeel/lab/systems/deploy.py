@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 from typing import Any
 
-from evenkeel.kube.artifacts.tools import Progress
+from evenkeel.artifacts.tools import Progress
 from evenkeel.kube.clusters import versions
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.systems import LABEL, NAMESPACE, SystemAccess

@@ -10,7 +10,7 @@ from base64 import b64encode
 from collections.abc import Mapping
 from typing import Any
 
-from evenkeel.kube.artifacts import products
+from evenkeel.artifacts import products
 from evenkeel.kube.clusters import versions
 from evenkeel.kube.clusters.systems import LeaderProbe, SystemAccess
 from evenkeel.lab.artifacts.extras import program

@@ -9,9 +9,9 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
-from evenkeel.kube.artifacts import binaries, gotools
-from evenkeel.kube.artifacts.products import Binary, Product
-from evenkeel.kube.artifacts.tools import Progress, run_tool
+from evenkeel.artifacts import binaries, gotools
+from evenkeel.artifacts.products import Binary, Product
+from evenkeel.artifacts.tools import Progress, run_tool
 from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.artifacts import Artifacts

@@ -6,7 +6,7 @@ Vulnerabilities are reported for this version of kube-router. It is only meant f
 
 from __future__ import annotations
 
-from evenkeel.kube.artifacts.products import Binary, Product
+from evenkeel.artifacts.products import Binary, Product
 from evenkeel.lab.artifacts.extras import packages
 from evenkeel.lab.systems.system import Component
 

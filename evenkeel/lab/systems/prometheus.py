@@ -5,7 +5,7 @@ They are separate from the lab's own Prometheus, which runs outside the nodes.
 
 from __future__ import annotations
 
-from evenkeel.kube.artifacts.conda import Package
+from evenkeel.artifacts.conda import Package
 from evenkeel.lab.artifacts.extras import program
 from evenkeel.lab.systems.system import Component
 

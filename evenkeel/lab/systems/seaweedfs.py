@@ -6,7 +6,7 @@ machine.
 
 from __future__ import annotations
 
-from evenkeel.kube.artifacts.conda import Package
+from evenkeel.artifacts.conda import Package
 from evenkeel.kube.clusters.systems import SystemAccess
 from evenkeel.kube.rest import RestError
 from evenkeel.lab.artifacts.extras import program

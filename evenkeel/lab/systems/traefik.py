@@ -5,9 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
-from evenkeel.kube.artifacts import gotools
-from evenkeel.kube.artifacts.conda import Package
-from evenkeel.kube.artifacts.tools import Progress
+from evenkeel.artifacts import gotools
+from evenkeel.artifacts.conda import Package
+from evenkeel.artifacts.tools import Progress
 from evenkeel.lab.artifacts.artifacts import Artifacts
 from evenkeel.lab.artifacts.dockersave import Recipe
 from evenkeel.lab.artifacts.extras import program

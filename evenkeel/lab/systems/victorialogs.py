@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.kube.artifacts.products import Binary, Product
+from evenkeel.artifacts.products import Binary, Product
 from evenkeel.lab.artifacts.extras import program
 from evenkeel.lab.systems.system import System
 

@@ -12,10 +12,10 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+from evenkeel.artifacts import renderers
+from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.base.inputs import programs
 from evenkeel.base.inputs.limits import MIB
-from evenkeel.kube.artifacts import renderers
-from evenkeel.kube.artifacts.tools import ArtifactError
 from evenkeel.sources import redaction, sandbox
 from evenkeel.sources.helmfile.outline import SUFFIXES
 from evenkeel.sources.model import SourceError

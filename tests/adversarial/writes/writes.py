@@ -10,7 +10,7 @@ import msgspec
 from evenkeel.chaos.checks import acknowledged_writes
 from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes.api_writes import read_back
-from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.run_namespace import RUN_LABEL
 from evenkeel.kube.rest import Rest, RestError
@@ -53,4 +53,4 @@ class StubApi(Rest):
 
 def check_writes(api: StubApi, samples: list[Sample]) -> Check:
     times = FaultTimes(injected=INJECTED, rollback_finished=HEALED)
-    return acknowledged_writes.of_api(samples, read_back(api, RUN, samples), times, Clock())
+    return acknowledged_writes.of_api(samples, read_back(api, RUN, samples), times, WallClock())

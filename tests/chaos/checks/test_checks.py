@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader, starvation
 from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
-from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.leases import Election
 from evenkeel.chaos.history.observer import Change, StaticPod
 from evenkeel.chaos.history.poll_history import PollHistory
@@ -29,7 +29,7 @@ def check_writes(samples: Sequence[Sample], stored: Sequence[int]) -> Check:
     """Evaluate the writes for a fault that began and ended right after the first write."""
     fault_time = min((s.end for s in samples), default=0.0)
     times = FaultTimes(injected=fault_time, rollback_finished=fault_time)
-    return acknowledged_writes.of_api(samples, ApiWrites(stored), times, Clock())
+    return acknowledged_writes.of_api(samples, ApiWrites(stored), times, WallClock())
 
 
 def cpu(at: float, waited_s: float) -> CpuUsage:

@@ -8,7 +8,7 @@ from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import acknowledged_writes
 from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.faults.injection_record import InjectionRecord
-from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.writes import ApiWrites
 
@@ -122,7 +122,7 @@ RESTORE = FaultTimes(injected=2.0, injection_finished=3.0, rollback_finished=3.0
 def test_writes_after_the_etcd_snapshot_may_be_lost_and_are_counted() -> None:
     samples = [probe(i) for i in range(40)]
     check = acknowledged_writes.of_api(
-        samples, ApiWrites([*range(22), *range(30, 40)], was_restored=True), RESTORE, Clock()
+        samples, ApiWrites([*range(22), *range(30, 40)], was_restored=True), RESTORE, WallClock()
     )
     assert check.verdict == "pass", check.message
     assert "of 10 acknowledged between the snapshot and the loss, 8 are gone" in check.message
@@ -132,6 +132,6 @@ def test_writes_after_the_etcd_snapshot_may_be_lost_and_are_counted() -> None:
 def test_losing_a_write_from_before_the_snapshot_or_after_the_restore_fails(lost: int) -> None:
     samples = [probe(i) for i in range(40)]
     stored = ApiWrites([k for k in range(40) if k != lost], was_restored=True)
-    check = acknowledged_writes.of_api(samples, stored, RESTORE, Clock())
+    check = acknowledged_writes.of_api(samples, stored, RESTORE, WallClock())
     assert check.verdict == "fail"
     assert f"acknowledged but lost (keys {lost})" in check.message

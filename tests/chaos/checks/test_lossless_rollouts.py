@@ -18,7 +18,7 @@ from evenkeel.chaos.clients.traffic.recording import LocustRecording, LocustRun,
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.files import custom
-from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.history.fault_times import WallClock
 from tests.chaos import own_files
 from tests.chaos.prove.trials import END, Failing, requests
 
@@ -26,7 +26,7 @@ WEB = "shop/web"
 [APP] = parse(WEB)
 LOSSY, SOUND = requests(WEB, Failing(3, 4), kind="app"), requests(WEB, kind="app")
 ROLLOUT = own_files.python("chaosk8s.deployment.actions.rollout_deployment", ns="shop", name="web")
-TIMESTAMP = Clock().format_timestamp
+TIMESTAMP = WallClock().format_timestamp
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ from evenkeel.chaos.checks import starvation
 from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import run, runner
-from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict
 from evenkeel.kube.clusters.nodes.operations import NodeOperations
 from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, KERNEL_OVERHEAD, CpuUsage
@@ -79,7 +79,7 @@ def test_the_idle_time_around_a_fault_does_not_hide_its_overload(waited_s: dict[
 
 @pytest.mark.parametrize(("outages", "cpu_wait"), [({10: 5, 110: 11}, 1.0), ({10: 11, 110: 11}, 0.75)])
 def test_a_late_overload_explains_only_a_late_outage(outages: dict[int, int], cpu_wait: float) -> None:
-    waited_s, clock = {0: 0, 100: 50, 200: 150}, Clock()
+    waited_s, clock = {0: 0, 100: 50, 200: 150}, WallClock()
     readings = [replace(reading(at, cluster=1, other=0), waited_s=seconds) for at, seconds in waited_s.items()]
     windows = [
         Window(start=clock.format_timestamp(at), end=clock.format_timestamp(at + seconds), duration_s=seconds)

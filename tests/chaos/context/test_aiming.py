@@ -22,8 +22,8 @@ from evenkeel.chaos.faults.network import edge_filters
 from evenkeel.chaos.faults.pods import process_kill
 from evenkeel.chaos.faults.pods.pod_kill import PodKill
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.prove import experiments
-from evenkeel.chaos.prove.model import PlannedFault
+from evenkeel.chaos.prove.plan import experiments
+from evenkeel.chaos.prove.plan.model import PlannedFault
 from evenkeel.testing import Chaos, aiming
 from tests.chaos.fake_api import PODS, WEB, FakeApi, pod
 from tests.chaos.prove import applications

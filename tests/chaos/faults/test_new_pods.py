@@ -16,7 +16,7 @@ from evenkeel.chaos.faults.pods import canary, revisions, templates
 from evenkeel.chaos.faults.pods.crashes import NewPodError
 from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
-from evenkeel.chaos.prove import health
+from evenkeel.chaos.prove.run import health
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError
 from evenkeel.kube.rest import RestError, resource_path
 from evenkeel.testing import Chaos

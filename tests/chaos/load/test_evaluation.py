@@ -13,7 +13,7 @@ from evenkeel.base import profile
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.loads import Load, LoadMetric
 from evenkeel.chaos.checks.verdict import decide
-from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.load import catalogue
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.judge import judge, record_of
@@ -62,7 +62,7 @@ def history_of(
     recording: LoadRecording, scenario: str, variant: str = "", policy: Profile | None = None
 ) -> LoadHistory:
     started = Load(name=scenario, variant=variant, verdict=Verdict.UNKNOWN)
-    return LoadHistory(experiment=started, policy=policy or profile.load("lab"), clock=Clock(), recording=recording)
+    return LoadHistory(experiment=started, policy=policy or profile.load("lab"), clock=WallClock(), recording=recording)
 
 
 def judged(recording: LoadRecording, scenario: str, variant: str = "", policy: Profile | None = None) -> Load:

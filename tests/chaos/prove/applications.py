@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Any
 
 from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario, TargetImpact
-from evenkeel.chaos.prove.model import Application, FaultKind, Plan, Service, ServiceCall
-from evenkeel.chaos.prove.planner import Constraints, make_plan
+from evenkeel.chaos.prove.plan.model import Application, FaultKind, Plan, Service, ServiceCall
+from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
 
 ZONES = {"a": "east", "b": "west", "c": "west", "master": "east"}
 FAULTS = {

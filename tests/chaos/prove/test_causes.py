@@ -13,10 +13,10 @@ from evenkeel.base.result.matrix import Scenario, Strength
 from evenkeel.base.result.plan import Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
 from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome
-from evenkeel.chaos.prove.diagnosis import diagnose
-from evenkeel.chaos.prove.model import KUBERNETES_API, Application, PlannedFault
-from evenkeel.chaos.prove.survey import find_calls
-from evenkeel.chaos.prove.trial import Requests
+from evenkeel.chaos.prove.judge.diagnosis import diagnose
+from evenkeel.chaos.prove.judge.trial import Requests
+from evenkeel.chaos.prove.plan.model import KUBERNETES_API, Application, PlannedFault
+from evenkeel.chaos.prove.plan.survey import find_calls
 from tests.chaos.prove.applications import application, service
 from tests.chaos.prove.trials import (
     Failing,

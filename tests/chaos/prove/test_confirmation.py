@@ -22,12 +22,12 @@ from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.plan import Omission, Stage, WeaknessKind
 from evenkeel.chaos.clients.functions.journeys import Settlement
 from evenkeel.chaos.clients.prober.sample import ProbeOutcome
-from evenkeel.chaos.prove import control_group
-from evenkeel.chaos.prove.coverage import Caveat
-from evenkeel.chaos.prove.findings import MAX_ATTEMPTS, Findings
-from evenkeel.chaos.prove.model import KUBERNETES_API, Application, PlannedFault
-from evenkeel.chaos.prove.planner import Constraints, make_plan
-from evenkeel.chaos.prove.trial import Requests, Trial
+from evenkeel.chaos.prove.judge import control_group
+from evenkeel.chaos.prove.judge.coverage import Caveat
+from evenkeel.chaos.prove.judge.findings import MAX_ATTEMPTS, Findings
+from evenkeel.chaos.prove.judge.trial import Requests, Trial
+from evenkeel.chaos.prove.plan.model import KUBERNETES_API, Application, PlannedFault
+from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
 from evenkeel.cli import prove_text
 from tests.chaos.prove.applications import FAULTS, application, cell, outage, service, worker
 from tests.chaos.prove.trials import (

@@ -15,7 +15,7 @@ from evenkeel.chaos.context import container_starts
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import experiment
-from evenkeel.chaos.prove import starts
+from evenkeel.chaos.prove.run import starts
 from evenkeel.chaos.result import timestamp
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest

@@ -11,7 +11,8 @@ import pytest
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage
-from evenkeel.chaos.prove import control_group, health
+from evenkeel.chaos.prove.judge import control_group
+from evenkeel.chaos.prove.run import health
 from evenkeel.kube.objects.pod import Pod
 from tests.chaos.prove.applications import application, plan, service, targets, worker
 from tests.chaos.prove.trials import Failing, Rehearsal, fault, new_pod, old_pod, requests, trial

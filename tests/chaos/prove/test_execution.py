@@ -18,13 +18,13 @@ from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.chaos.prove import execution, health
-from evenkeel.chaos.prove.diagnosis import diagnose
-from evenkeel.chaos.prove.execution import Executor, UnmeasuredError
-from evenkeel.chaos.prove.late_damage import LateDamage
-from evenkeel.chaos.prove.repair import Repairer
-from evenkeel.chaos.prove.traffic import PlanTraffic
-from evenkeel.chaos.prove.trial import Requests, Trial
+from evenkeel.chaos.prove.judge.diagnosis import diagnose
+from evenkeel.chaos.prove.judge.trial import Requests, Trial
+from evenkeel.chaos.prove.run import execution, health
+from evenkeel.chaos.prove.run.execution import Executor, UnmeasuredError
+from evenkeel.chaos.prove.run.late_damage import LateDamage
+from evenkeel.chaos.prove.run.repair import Repairer
+from evenkeel.chaos.prove.run.traffic import PlanTraffic
 from evenkeel.kube.clusters.nodes.pod_filter import LOSS_S
 from tests.chaos.prove.applications import application, service
 from tests.chaos.prove.trials import END, START, Failing, fault, journey, new_pod, old_pod, requests, trial

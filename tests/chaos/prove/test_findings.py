@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from evenkeel.base.result.matrix import Basis, Effect, Matrix, Scenario
 from evenkeel.base.result.model import Experiment, Target, Verdict
 from evenkeel.base.result.plan import Subject
-from evenkeel.chaos.prove.findings import Findings
-from evenkeel.chaos.prove.model import Application, PlannedFault, hits_nodes
+from evenkeel.chaos.prove.judge.findings import Findings
+from evenkeel.chaos.prove.plan.model import Application, PlannedFault, hits_nodes
 from tests.chaos.prove.applications import application, cell, outage, plan, service
 from tests.chaos.prove.trials import concluded, requests, trial
 from tests.report.measurements import buckets, experiment, target

@@ -21,14 +21,14 @@ from evenkeel.chaos.clients.functions.settling import Settlement, settle
 from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call, CallHistory
-from evenkeel.chaos.prove import causes, reproducers
-from evenkeel.chaos.prove.coverage import Caveat
-from evenkeel.chaos.prove.diagnosis import diagnose
-from evenkeel.chaos.prove.durations import WATCH_S
-from evenkeel.chaos.prove.model import Application, Clients, Plan, PlannedFault
-from evenkeel.chaos.prove.next_step import End, Watch, next_step
-from evenkeel.chaos.prove.scenarios import DNS
-from evenkeel.chaos.prove.trial import Requests, Trial
+from evenkeel.chaos.prove.judge import causes, reproducers
+from evenkeel.chaos.prove.judge.coverage import Caveat
+from evenkeel.chaos.prove.judge.diagnosis import diagnose
+from evenkeel.chaos.prove.judge.trial import Requests, Trial
+from evenkeel.chaos.prove.plan.durations import WATCH_S
+from evenkeel.chaos.prove.plan.model import Application, Clients, Plan, PlannedFault
+from evenkeel.chaos.prove.plan.next_step import End, Watch, next_step
+from evenkeel.chaos.prove.plan.scenarios import DNS
 from evenkeel.cli import prove_text
 from tests.chaos.prove.applications import application, plan, service
 from tests.chaos.prove.trials import (

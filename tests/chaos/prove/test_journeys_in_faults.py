@@ -15,7 +15,7 @@ from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.measurement import worst_measurement
 from evenkeel.base.result.plan import Weakness
 from evenkeel.chaos.history.path_gaps import PathGaps
-from evenkeel.chaos.prove.trial import Requests
+from evenkeel.chaos.prove.judge.trial import Requests
 from tests.chaos.prove.applications import application, cell, service
 from tests.chaos.prove.trials import Failing, Rehearsal, health_checks, journey, requests, trial
 

@@ -19,9 +19,9 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import ADVICE, Stage, WeaknessKind
 from evenkeel.chaos.clients.functions.settling import Settlement, settle
 from evenkeel.chaos.history import pod_output
-from evenkeel.chaos.prove.model import PlannedFault
-from evenkeel.chaos.prove.scenarios import DNS, NODE
-from evenkeel.chaos.prove.trial import Requests, Trial
+from evenkeel.chaos.prove.judge.trial import Requests, Trial
+from evenkeel.chaos.prove.plan.model import PlannedFault
+from evenkeel.chaos.prove.plan.scenarios import DNS, NODE
 from tests.chaos.prove.applications import application, cell, service
 from tests.chaos.prove.trials import Failing, Rehearsal, hanging, journey, new_pod, old_pod, requests, trial
 

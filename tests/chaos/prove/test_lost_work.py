@@ -9,9 +9,9 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.plan import Stage, Weakness, WeaknessKind
 from evenkeel.chaos.clients.functions.settling import Settlement, settle
-from evenkeel.chaos.prove.lost_work import Losses
-from evenkeel.chaos.prove.model import PlannedFault
-from evenkeel.chaos.prove.trial import Sighting, Trial
+from evenkeel.chaos.prove.judge.lost_work import Losses
+from evenkeel.chaos.prove.judge.trial import Sighting, Trial
+from evenkeel.chaos.prove.plan.model import PlannedFault
 from tests.chaos.prove.applications import application, service
 from tests.chaos.prove.trials import Rehearsal, fault, journey, requests, trial
 

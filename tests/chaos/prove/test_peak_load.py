@@ -9,7 +9,7 @@ from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Cause, Cell, Effect, Row, Scenario
 from evenkeel.base.result.measurement import LOAD_CHECK, Agreement, measured_cell, worst_measurement
 from evenkeel.base.result.model import Check, Experiment, Verdict
-from evenkeel.chaos.prove.peak_load import MAX_ROUNDS, find_users
+from evenkeel.chaos.prove.run.peak_load import MAX_ROUNDS, find_users
 from tests.report.measurements import buckets, experiment, target
 
 WEB = "Deployment shop/web"

@@ -14,9 +14,9 @@ from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.result.matrix import Effect, Row, Scenario
 from evenkeel.base.result.plan import Omission, Stage, Subject
 from evenkeel.base.timing.durations import parse_duration
-from evenkeel.chaos.prove.durations import OVERHEAD_S
-from evenkeel.chaos.prove.model import Aim
-from evenkeel.chaos.prove.urgency import current_results
+from evenkeel.chaos.prove.plan.durations import OVERHEAD_S
+from evenkeel.chaos.prove.plan.model import Aim
+from evenkeel.chaos.prove.plan.urgency import current_results
 from tests.chaos.prove.applications import FAULTS, application, cell, outage, plan, service, targets, worker
 
 POD = cell(Scenario.POD)

@@ -13,10 +13,10 @@ from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.plan import Stage, WeaknessKind
 from evenkeel.chaos.clients.functions.journeys import Settlement
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.prove import estimation, experiments
-from evenkeel.chaos.prove.model import PlannedFault
-from evenkeel.chaos.prove.scope import Scope
-from evenkeel.chaos.prove.trial import Trial
+from evenkeel.chaos.prove.judge.trial import Trial
+from evenkeel.chaos.prove.plan import estimation, experiments
+from evenkeel.chaos.prove.plan.model import PlannedFault
+from evenkeel.chaos.prove.plan.scope import Scope
 from evenkeel.kube.clusters.kind.prerequisites import on_their_node
 from evenkeel.kube.objects.cluster import PREREQUISITE_LABEL, Node
 from evenkeel.kube.objects.pod import Pod

@@ -11,9 +11,9 @@ from typer.testing import CliRunner
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.prove import experiments, planner, scope
-from evenkeel.chaos.prove.model import hits_nodes
-from evenkeel.chaos.prove.plan_run import PlanRun
+from evenkeel.chaos.prove.plan import experiments, planner, scope
+from evenkeel.chaos.prove.plan.model import hits_nodes
+from evenkeel.chaos.prove.run.plan_run import PlanRun
 from evenkeel.cli import prove
 from evenkeel.cli.prove_runner import untested_reason
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster

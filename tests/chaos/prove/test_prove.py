@@ -15,11 +15,12 @@ from evenkeel.base.result.model import Experiment, Run, State, Verdict
 from evenkeel.base.result.plan import Omission, Subject, Untested
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
-from evenkeel.chaos.prove import experiments, health
-from evenkeel.chaos.prove.findings import Findings
-from evenkeel.chaos.prove.model import Plan, PlannedFault
-from evenkeel.chaos.prove.plan_run import PlanRun
-from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.prove.judge.findings import Findings
+from evenkeel.chaos.prove.plan import experiments
+from evenkeel.chaos.prove.plan.model import Plan, PlannedFault
+from evenkeel.chaos.prove.plan.scope import Scope
+from evenkeel.chaos.prove.run import health
+from evenkeel.chaos.prove.run.plan_run import PlanRun
 from evenkeel.cli import prove, prove_text
 from evenkeel.cli.output import wrap_to_terminal
 from evenkeel.cli.prove_runner import execute, exit_status

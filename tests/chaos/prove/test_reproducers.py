@@ -17,11 +17,11 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Weakness, WeaknessKind
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call, CallHistory
-from evenkeel.chaos.prove import reproducers
-from evenkeel.chaos.prove.diagnosis import diagnose
-from evenkeel.chaos.prove.model import FaultKind
-from evenkeel.chaos.prove.scenarios import PAUSE_S, PROCEDURES, Hits
-from evenkeel.chaos.prove.trial import Requests, Sighting
+from evenkeel.chaos.prove.judge import reproducers
+from evenkeel.chaos.prove.judge.diagnosis import diagnose
+from evenkeel.chaos.prove.judge.trial import Requests, Sighting
+from evenkeel.chaos.prove.plan.model import FaultKind
+from evenkeel.chaos.prove.plan.scenarios import PAUSE_S, PROCEDURES, Hits
 from evenkeel.cli import run
 from evenkeel.testing import Chaos
 from evenkeel.testing.clients import Figures

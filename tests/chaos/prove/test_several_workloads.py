@@ -9,10 +9,11 @@ from msgspec import structs
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Weakness, WeaknessKind
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.prove import experiments, reproducers
-from evenkeel.chaos.prove.confirmation import Weaknesses
-from evenkeel.chaos.prove.findings import Findings
-from evenkeel.chaos.prove.model import Member
+from evenkeel.chaos.prove.judge import reproducers
+from evenkeel.chaos.prove.judge.confirmation import Weaknesses
+from evenkeel.chaos.prove.judge.findings import Findings
+from evenkeel.chaos.prove.plan import experiments
+from evenkeel.chaos.prove.plan.model import Member
 from evenkeel.report.plan import describe_weakness
 from tests.chaos.prove.applications import application, cell, plan, service
 from tests.chaos.prove.trials import Failing, Rehearsal, fault, new_pod, old_pod, requests, trial

@@ -10,10 +10,10 @@ from evenkeel.base import profile
 from evenkeel.base.result.dependencies import Edge, Observations
 from evenkeel.base.result.matrix import Scenario, Strength
 from evenkeel.base.result.plan import Omission, Stage
-from evenkeel.chaos.prove import durations
-from evenkeel.chaos.prove.dependency_observation import unknown_calls
-from evenkeel.chaos.prove.model import Service
-from evenkeel.chaos.prove.survey import find_calls, survey
+from evenkeel.chaos.prove.plan import durations
+from evenkeel.chaos.prove.plan.dependency_observation import unknown_calls
+from evenkeel.chaos.prove.plan.model import Service
+from evenkeel.chaos.prove.plan.survey import find_calls, survey
 from evenkeel.model.impact.matrix import estimate_matrix
 from tests.chaos.prove import applications
 from tests.chaos.prove.applications import application, plan, service, worker

@@ -13,9 +13,9 @@ from evenkeel.base.result.plan import Omission, Stage
 from evenkeel.base.result.services import Evidence, missing
 from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.clients.probes import served
-from evenkeel.chaos.prove import services
-from evenkeel.chaos.prove.model import Application, Clients, PlannedFault
-from evenkeel.chaos.prove.trial import Requests
+from evenkeel.chaos.prove.judge import services
+from evenkeel.chaos.prove.judge.trial import Requests
+from evenkeel.chaos.prove.plan.model import Application, Clients, PlannedFault
 from tests.chaos.prove.applications import application, plan, service, worker
 from tests.chaos.prove.trials import START, Failing, fault, health_checks, journey, refused, requests, trial
 

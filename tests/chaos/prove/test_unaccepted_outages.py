@@ -21,8 +21,8 @@ from evenkeel.chaos.experiment.experiment_run import Injection
 from evenkeel.chaos.experiment.steps import unaccepted_outage
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.chaos.prove import execution
-from evenkeel.chaos.prove.execution import Executor
+from evenkeel.chaos.prove.run import execution
+from evenkeel.chaos.prove.run.execution import Executor
 from evenkeel.kube.rest import Rest
 from tests.chaos.prove.applications import application, cell, service
 from tests.chaos.prove.trials import RATE, START, Failing, Rehearsal, fault, hanging, journey, requests, trial

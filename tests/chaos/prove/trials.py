@@ -20,13 +20,13 @@ from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes.service_requests import HANG_S
 from evenkeel.chaos.history.calls import Call, CallHistory
-from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.history.pod_lives import PodLife
-from evenkeel.chaos.prove import fault_history
-from evenkeel.chaos.prove.findings import Findings
-from evenkeel.chaos.prove.model import Application, FaultKind, PlannedFault, own_target
-from evenkeel.chaos.prove.planner import Constraints, make_plan
-from evenkeel.chaos.prove.trial import Requests, Trial
+from evenkeel.chaos.prove.judge import fault_history
+from evenkeel.chaos.prove.judge.findings import Findings
+from evenkeel.chaos.prove.judge.trial import Requests, Trial
+from evenkeel.chaos.prove.plan.model import Application, FaultKind, PlannedFault, own_target
+from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
 from evenkeel.chaos.result import FAIL, UNKNOWN, Result
 from evenkeel.cli.prove_runner import exit_status
 from tests.chaos.prove.applications import FAULTS
@@ -130,7 +130,7 @@ def result_of(application: Application, recorded: Trial, **fields: Any) -> Resul
     }
     if planned.kind is Scenario.CONTROL_PLANE:  # it hits no pod, but its block has probes of its own
         recorded = dataclasses.replace(recorded, fault=fault(Scenario.NODE))
-    return experiment(*fault_history.targets(application, recorded, Clock()), **defaults | fields)
+    return experiment(*fault_history.targets(application, recorded, WallClock()), **defaults | fields)
 
 
 def concluded(result: Result) -> Conclusion:

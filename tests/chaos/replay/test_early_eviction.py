@@ -16,7 +16,7 @@ from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.chaos.prove.eviction_wait import UNREACHABLE, EvictionWait
+from evenkeel.chaos.prove.run.eviction_wait import UNREACHABLE, EvictionWait
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Verdict
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod

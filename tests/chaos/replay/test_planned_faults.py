@@ -14,7 +14,7 @@ from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.clients.traffic import objectives
 from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.faults.replacements import REPLICAS_RESTORED_EVENT
-from evenkeel.chaos.prove.fault_history import FaultHistory
+from evenkeel.chaos.prove.judge.fault_history import FaultHistory
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Verdict
 from tests.chaos.prove.applications import application, service
 from tests.chaos.prove.trials import fault

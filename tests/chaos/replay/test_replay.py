@@ -18,7 +18,7 @@ from evenkeel.chaos.clients.outages import Outage
 from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.load import judge as load_judge
 from evenkeel.chaos.load.recording import CPU_WAIT
-from evenkeel.chaos.prove import advice, control_group
+from evenkeel.chaos.prove.judge import advice, control_group
 from evenkeel.chaos.replay import replay
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Verdict
 from evenkeel.cli import report

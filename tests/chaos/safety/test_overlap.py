@@ -13,7 +13,7 @@ from msgspec.structs import replace
 import evenkeel.chaos
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.prove import health
+from evenkeel.chaos.prove.run import health
 from evenkeel.chaos.safety import overlap
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod

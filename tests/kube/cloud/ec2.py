@@ -12,8 +12,8 @@ from pathlib import Path
 import boto3
 import pytest
 
-from evenkeel.kube.artifacts import pypi
-from evenkeel.kube.artifacts.cache import ensure_entry_with_lock, key
+from evenkeel.artifacts import pypi
+from evenkeel.artifacts.cache import ensure_entry_with_lock, key
 from tests.programs import CACHE
 
 LOCK = Path(__file__).with_name("requirements.lock")

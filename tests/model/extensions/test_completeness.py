@@ -9,7 +9,7 @@ import pytest
 
 from evenkeel.base.extensions import collect_instances
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.chaos.prove.scenarios import PROCEDURES
+from evenkeel.chaos.prove.plan.scenarios import PROCEDURES
 from evenkeel.kube.kinds import by_api
 from evenkeel.model.impact.columns import SCENARIOS
 from evenkeel.model.simulation.adapters import Operator

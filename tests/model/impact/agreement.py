@@ -11,9 +11,9 @@ from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario, TargetImpact
 from evenkeel.base.result.prediction import Prediction
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.prove import estimation
-from evenkeel.chaos.prove.planner import Constraints, make_plan
-from evenkeel.chaos.prove.scope import Scope
+from evenkeel.chaos.prove.plan import estimation
+from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
+from evenkeel.chaos.prove.plan.scope import Scope
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.snapshot import Snapshot

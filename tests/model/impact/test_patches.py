@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 import yaml
 
+from evenkeel.artifacts.cache import cache_root
 from evenkeel.audit import catalogue
 from evenkeel.base import profile
 from evenkeel.base.result.matrix import MATRIX_CONTROL, Cause, Effect, Patch, Scenario
-from evenkeel.kube.artifacts.cache import cache_root
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views.workloads import all_workloads
 from evenkeel.model.impact import patches, what_if

@@ -12,7 +12,6 @@ import asyncio
 import math
 import resource
 import sys
-import time
 from contextlib import suppress
 from functools import partial
 from typing import NamedTuple
@@ -20,6 +19,7 @@ from typing import NamedTuple
 import msgspec
 import uvloop
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.addresses import exec_stream
 from evenkeel.chaos.clients.addresses.link import MAX_CONNECTIONS, Connection, Link, report
 from evenkeel.chaos.clients.addresses.messages import HEARTBEAT_S, LOOPBACK, Config, Configured, Connected
@@ -78,8 +78,8 @@ class Forwarder:
         async with asyncio.TaskGroup() as attempts:
             while True:
                 config = self._config
-                if config.api and self._needs_stream(config.exec_url) and time.monotonic() > tried + RETRY_S:
-                    tried = time.monotonic()
+                if config.api and self._needs_stream(config.exec_url) and clock.now() > tried + RETRY_S:
+                    tried = clock.now()
                     attempts.create_task(self._carry(config.api, config.exec_url))
                 if self._stream is not None:
                     self._stream.link.tick()
@@ -90,7 +90,7 @@ class Forwarder:
         if not url or url != self._config.exec_url:
             return False
         stream = self._stream
-        return stream is None or stream.url != url or time.monotonic() > stream.link.heard_at + SILENT_S
+        return stream is None or stream.url != url or clock.now() > stream.link.heard_at + SILENT_S
 
     async def _carry(self, api: Endpoint, url: str) -> None:
         """Open a stream to the relay, and receive its frames until the stream ends or is replaced.

@@ -15,13 +15,13 @@ import math
 import socket
 import struct
 import sys
-import time
 from collections import deque
 from collections.abc import Callable
 from typing import cast
 
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.addresses import messages
 from evenkeel.chaos.clients.addresses.exec_stream import ExecStream
 from evenkeel.chaos.clients.addresses.messages import HEADER, MAX_PAYLOAD, WINDOW, Frame
@@ -55,7 +55,7 @@ class Link:
         self._input, self._output = bytearray(), bytearray()
         self._pings: deque[float] = deque()  # the send time of each unanswered ping
         self._carried = 0  # bytes, since `_counted_at`
-        self._counted_at = time.monotonic()
+        self._counted_at = clock.now()
 
     def open(self, connection: Connection, host: str, port: int) -> int:
         """Have the relay connect to a server, and return the number of that connection."""
@@ -73,7 +73,7 @@ class Link:
         self._output += HEADER.pack(kind, number, size or len(payload)) + payload
         self._carried += len(payload)
         if payload:
-            self._sent_at = time.monotonic()
+            self._sent_at = clock.now()
 
     def _flush(self) -> None:
         self._stream.write(self._output)
@@ -81,7 +81,7 @@ class Link:
 
     def tick(self) -> None:
         """Report any use of the path, send a ping, and reset the half-closed connections whose deadline has passed."""
-        now = time.monotonic()
+        now = clock.now()
         # The path is in use if a client has sent something since the last tick. It also is while a ping is unanswered,
         # because any open connection may then be waiting for a response.
         if self._sent_at > self._ticked_at or (self._pings and self.connections):
@@ -104,7 +104,7 @@ class Link:
                 return
             payload = bytes(self._input[HEADER.size : end])
             del self._input[:end]
-            self.heard_at = time.monotonic()
+            self.heard_at = clock.now()
             self._carried += len(payload)
             if kind == Frame.PING:
                 self._report_heartbeat(self._pings.popleft())
@@ -119,7 +119,7 @@ class Link:
 
         The parent treats a time without heartbeats as a delay of the path, and does not blame the application for it.
         """
-        now = time.monotonic()
+        now = clock.now()
         throughput = self._carried / max(now - self._counted_at, messages.HEARTBEAT_S)
         self._carried, self._counted_at = 0, now
         if throughput * (now - sent) < WINDOW / 4:
@@ -143,7 +143,7 @@ class Connection(asyncio.Protocol):
         self._current_link = current_link
         self._route = route
         self._link: Link | None = None  # while the relay has the other half of this connection
-        self._accepted = time.monotonic()
+        self._accepted = clock.now()
         self._credit = WINDOW  # the number of bytes that may still be sent to the relay
         self._delivered = 0  # the bytes passed to the client since the last CREDIT frame to the relay
         self._is_client_behind = self._is_cut = self._has_sent = self._has_response = self._left_at_once = False
@@ -175,7 +175,7 @@ class Connection(asyncio.Protocol):
 
     def eof_received(self) -> bool:
         """Tell the relay that the client has finished sending, and set a deadline for the server to finish too."""
-        now = time.monotonic()
+        now = clock.now()
         self._has_client_ended = True
         self._left_at_once = now - self._accepted < AT_ONCE_S
         has_only_connected = self._left_at_once and not (self._has_sent or self._has_response)
@@ -195,7 +195,7 @@ class Connection(asyncio.Protocol):
     def connection_lost(self, error: Exception | None) -> None:
         """Report any failure that the parent needs to know of, and have the relay close its half."""
         if self._is_cut:
-            report(messages.Cut(time.monotonic()))
+            report(messages.Cut(clock.now()))
         # Connecting to loopback always succeeds, so a client that left at once never learned whether the Service was
         # reachable.
         if self._left_at_once and not self._has_response:
@@ -211,7 +211,7 @@ class Connection(asyncio.Protocol):
         match kind:
             case Frame.DATA:
                 self._has_response = True
-                self.deadline = time.monotonic() + HALF_CLOSED_S if self._has_client_ended else math.inf
+                self.deadline = clock.now() + HALF_CLOSED_S if self._has_client_ended else math.inf
                 self._transport.write(payload)
                 self._delivered += size
                 self._give_credit()
@@ -243,8 +243,8 @@ class Connection(asyncio.Protocol):
         If the client has not closed its side, the connection stays half open. A client that keeps it in a pool may fail
         much later, and `connection_lost` then reports that time too.
         """
-        report(messages.Cut(time.monotonic()))
-        report(messages.UnseenFailure(time.monotonic()))  # the client may take a part of a response for the whole
+        report(messages.Cut(clock.now()))
+        report(messages.UnseenFailure(clock.now()))  # the client may take a part of a response for the whole
         self._detach()
         self._is_cut = True
         if self._has_client_ended:

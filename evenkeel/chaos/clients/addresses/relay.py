@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import logging
 import threading
-import time
 from collections.abc import Collection
 from contextlib import ExitStack, closing, suppress
 from urllib.parse import urlencode
 
+from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.base import progress
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.addresses import routes, variables
@@ -28,7 +29,6 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.preflight import allow, require_permissions
-from evenkeel.kube.artifacts.tools import ArtifactError
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.rest import Rest, RestError, resource_path
@@ -93,7 +93,7 @@ class Relay:
                 progress.report(f"moving the relay away from {self._pod.node}")
                 self._use(self._new_pod())
                 self._delete_unused_pods()
-                time.sleep(RECONNECT_S)
+                clock.sleep(RECONNECT_S)
 
     def close(self) -> None:
         """End all connections, and remove the pod."""
@@ -146,7 +146,7 @@ class Relay:
             self._pods.delete(pod)
 
     def _look_after(self) -> None:
-        while not self._closed.wait(POLL_S):
+        while not clock.wait(self._closed, POLL_S):
             # The next round tries again, and calls are unmeasured until then.
             with self._lock, suppress(ClusterError, ArtifactError):
                 if not self._closed.is_set():
@@ -180,7 +180,7 @@ class Relay:
 
 def _is_disconnected() -> bool:
     log = forwarder.log()
-    return bool(log.connected.error) and time.monotonic() > log.confirmed_at + REPLACE_AFTER_S
+    return bool(log.connected.error) and clock.now() > log.confirmed_at + REPLACE_AFTER_S
 
 
 def _nearby_application(rest: Rest, reference: str) -> list[Application]:

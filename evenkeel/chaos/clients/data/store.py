@@ -15,6 +15,7 @@ from contextlib import closing, contextmanager, suppress
 from typing import Self, TypeVar, cast
 
 from evenkeel.base.confidentiality import free_text
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.data.catalogue import find
 from evenkeel.chaos.clients.data.system import (
     BULK_TIMEOUT_S,
@@ -120,9 +121,9 @@ class DataStore:
             system.write(next(self._markers))
 
     def __exit__(self, error_type: type[BaseException] | None, *_: object) -> None:
-        deadline = time.monotonic() + TIMEOUT_S
+        deadline = clock.now() + TIMEOUT_S
         for session in self._sessions:  # a write in flight could create the storage again
-            session.close(deadline - time.monotonic())
+            session.close(deadline - clock.now())
         cleaner, self._cleaner = self._cleaner, None
         if cleaner is None:
             return
@@ -176,7 +177,7 @@ def call_within(seconds: float, function: Callable[[], T]) -> T:
     """
     with closing(Caller()) as caller:
         attempt = caller.start(function)
-        if not attempt.ends_by(time.monotonic() + seconds):
+        if not attempt.ends_by(clock.now() + seconds):
             raise DataError(f"no response within {seconds:g} s")
     if (error := attempt.error) is not None:
         cause = error.__cause__ if isinstance(error, RefusedWriteError) else None  # the driver's exception

@@ -7,11 +7,11 @@ for linearizability. Register clients run only if the system promises linearizab
 from __future__ import annotations
 
 import random
-import time
 from functools import partial
 
 from msgspec.structs import replace
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.clients.data.catalogue import find
 from evenkeel.chaos.clients.data.store import DataStore, Session, call_within, new_session
@@ -48,7 +48,7 @@ class DataWorkload:
         self._last_seen: dict[tuple[int, int], int | None] = {}  # by client and register
         self._stored: list[int] | None = None
         self._read_problem = "the experiment ended early"
-        self._started = time.monotonic()
+        self._started = clock.now()
         self._schedules: list[Schedule] = []
         for client in range(WRITERS):
             write = partial(self._write, new_session(self._store), client)
@@ -64,7 +64,7 @@ class DataWorkload:
         for schedule in self._schedules:
             schedule.start()
             # Stagger the clients. If all wrote at the same moment, a short loss could fall between two of their writes.
-            time.sleep(min(schedule.interval_s / WRITERS, MAX_STAGGER_S))
+            clock.sleep(min(schedule.interval_s / WRITERS, MAX_STAGGER_S))
 
     def finish(self, within_s: float = READABLE_WITHIN_S) -> None:
         """Wait for the last writes, try for `within_s` seconds to read all of them back, and delete the store."""
@@ -121,7 +121,7 @@ class DataWorkload:
         expected = self._last_seen.get((client, register)) if kind == "swap" else None
         if kind == "swap" and expected is None:
             kind = "write"
-        operation = RegisterOperation(register, kind, number, expected, None, time.monotonic())
+        operation = RegisterOperation(register, kind, number, expected, None, clock.now())
         if kind != "read":
             self._operations[number] = operation  # it is in doubt until there is a response
         try:
@@ -134,7 +134,7 @@ class DataWorkload:
 
     def _current_register(self) -> int:
         """Return the register in use now. The clients move to a new one every `REGISTER_LIFETIME_S` seconds."""
-        return int((time.monotonic() - self._started) / REGISTER_LIFETIME_S)
+        return int((clock.now() - self._started) / REGISTER_LIFETIME_S)
 
     def _read_back(self) -> list[int]:
         """Return the stored numbers, and record a final read of every register."""
@@ -142,7 +142,7 @@ class DataWorkload:
         if self._system.registers:
             session = new_session(self._store)
             for register in range(self._current_register() + 1):
-                read = RegisterOperation(register, "read", None, None, None, time.monotonic())
+                read = RegisterOperation(register, "read", None, None, None, clock.now())
                 self._final_reads.append(_perform(session, read))
         return stored
 
@@ -157,4 +157,4 @@ def _perform(session: Session, operation: RegisterOperation) -> RegisterOperatio
             system.set(operation.register, value or 0)
         else:
             done = system.compare_and_swap(operation.register, operation.expected, value or 0)
-    return replace(operation, value=value, done=done, end=time.monotonic())
+    return replace(operation, value=value, done=done, end=clock.now())

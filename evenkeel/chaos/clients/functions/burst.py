@@ -6,10 +6,10 @@ A client that waits for each response before its next call can't exhaust a conne
 from __future__ import annotations
 
 import threading
-import time
 from collections.abc import Callable
 from contextlib import closing
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import map_in_threads
 from evenkeel.chaos.clients.functions.caller import Attempt, Caller
 
@@ -30,7 +30,7 @@ class Burst:
         self._judge = judge
         self._errors: list[str] = []
         self._stopped = threading.Event()
-        self._started = time.monotonic()
+        self._started = clock.now()
         self._thread = threading.Thread(target=map_in_threads, args=(self._call, range(CALLS), AT_ONCE), daemon=True)
         self._thread.start()
 
@@ -44,11 +44,11 @@ class Burst:
         return self._errors
 
     def _call(self, number: int) -> None:
-        if self._stopped.wait(self._started + number / RATE - time.monotonic()):
+        if clock.wait(self._stopped, self._started + number / RATE - clock.now()):
             return
         with closing(Caller()) as caller:
             attempt = caller.start(self._function)
-            has_ended = attempt.ends_by(time.monotonic() + self._timeout_s)
+            has_ended = attempt.ends_by(clock.now() + self._timeout_s)
         error = self._judge(attempt) if has_ended else "no response in time"
         if error:
             self._errors.append(error)

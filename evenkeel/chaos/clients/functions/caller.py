@@ -6,7 +6,6 @@ import asyncio
 import contextvars
 import inspect
 import threading
-import time
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from functools import partial
@@ -16,6 +15,7 @@ from types import AsyncGeneratorType, GeneratorType
 from typing import Any
 
 from evenkeel.base.confidentiality.free_text import describe
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import SIGNAL_POLL_S
 from evenkeel.chaos.clients.functions.exit_codes import StartedProcesses
 
@@ -118,7 +118,7 @@ class Attempt:
 
     def ends_by(self, deadline: float) -> bool:
         """Wait until the call ends or the monotonic clock reaches `deadline`. Return whether it ended in time."""
-        while (left_s := deadline - time.monotonic()) > 0 and not self._done.wait(min(left_s, SIGNAL_POLL_S)):
+        while (left_s := deadline - clock.now()) > 0 and not clock.wait(self._done, min(left_s, SIGNAL_POLL_S)):
             pass
         return self.ended <= deadline
 
@@ -133,7 +133,7 @@ class Attempt:
                 self.value = self.value.result()
         except BaseException as error:  # pytest's outcomes are not `Exception`s
             self.error = error
-        self.ended = time.monotonic()
+        self.ended = clock.now()
         self._done.set()
 
     async def _await(self, awaitable: Awaitable[object]) -> None:

@@ -14,7 +14,6 @@ import math
 import re
 import sys
 import threading
-import time
 from collections.abc import Callable, Iterable
 from functools import partial
 from pathlib import Path
@@ -23,6 +22,7 @@ from types import ModuleType
 from msgspec.structs import replace
 
 from evenkeel.base.confidentiality import free_text
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.clients.addresses.process import forwarder, measured
 from evenkeel.chaos.clients.backoff import Backoff
@@ -196,7 +196,7 @@ def require_address(reference: str) -> None:
     journey may run meanwhile, because its traffic would be attributed to this one.
     """
     journey = Journey(reference, rate=1 / 60)
-    started = time.monotonic()
+    started = clock.now()
     journey.start()
     try:
         wait_until(lambda: bool(journey.schedule.history(started).calls), 2 * journey.schedule.timeout_s)

@@ -7,10 +7,10 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 from contextlib import closing, suppress
 
 from evenkeel.base.confidentiality import free_text
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.functions import repeating_plugin
 from evenkeel.chaos.clients.functions.caller import Caller
 from evenkeel.chaos.clients.functions.repeating_plugin import Reply
@@ -45,7 +45,7 @@ class PytestProcess:
         """Wait until the test's fixtures are set up. Return why they are not, or an empty string."""
         with closing(Caller()) as caller:
             attempt = caller.start(self._reply)
-            if not attempt.ends_by(time.monotonic() + SET_UP_TIMEOUT_S):
+            if not attempt.ends_by(clock.now() + SET_UP_TIMEOUT_S):
                 return f"collecting it and setting its fixtures up takes more than {SET_UP_TIMEOUT_S:g} s"
         if attempt.error is None:
             reply: Reply = attempt.value

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import inspect
 import secrets
-import time
 from collections.abc import AsyncIterable, Awaitable, Callable, Iterable, Mapping, Sequence
 from contextlib import closing
 from typing import Any
 
 from evenkeel.base.confidentiality import free_text
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.figures import NotMeasuredError
 from evenkeel.chaos.clients.functions.caller import Caller, UnusableResultError
 from evenkeel.chaos.history.calls import Call
@@ -54,11 +54,11 @@ def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: fl
     incomplete_read = None  # the anomalies of the latest read that lacked a write
     problem = ""
     complete_reads = 0
-    deadline = time.monotonic() + RETRY_S
+    deadline = clock.now() + RETRY_S
     with closing(Caller()) as caller:
         while True:
             attempt = caller.start(lambda: _numbers(read_back()))
-            if not attempt.ends_by(time.monotonic() + timeout_s):
+            if not attempt.ends_by(clock.now() + timeout_s):
                 problem = f"no response within {timeout_s:g} s"
                 break
             if attempt.error is not None:
@@ -71,9 +71,9 @@ def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: fl
                         return read
                     continue  # confirm at once, without a pause and regardless of the deadline
                 incomplete_read, complete_reads = read, 0
-            if time.monotonic() >= deadline:
+            if clock.now() >= deadline:
                 break
-            time.sleep(POLL_S)
+            clock.sleep(POLL_S)
     if incomplete_read is None:
         raise NotMeasuredError(f"read_back fails ({problem}); it must work at the time when the figure is read")
     return incomplete_read

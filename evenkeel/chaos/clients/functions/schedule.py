@@ -5,12 +5,12 @@ from __future__ import annotations
 import math
 import re
 import threading
-import time
 from collections.abc import Callable
 from contextlib import closing
 from functools import partial
 
 from evenkeel.base.confidentiality import free_text
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.backoff import Backoff
 from evenkeel.chaos.clients.functions.caller import Attempt, Caller, UnusableResultError, is_unfinished
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call, CallHistory
@@ -68,7 +68,7 @@ class Schedule:
 
     def start(self) -> None:
         """Begin with the first call."""
-        self._last_tick = time.monotonic()
+        self._last_tick = clock.now()
         self._thread.start()
 
     def finish(self) -> None:
@@ -80,13 +80,13 @@ class Schedule:
     def stop(self) -> None:
         """End the history now, and make no further call."""
         with self._lock:
-            self._end = min(self._end, time.monotonic())
+            self._end = min(self._end, clock.now())
         self._finishing.set()
 
     def history(self, start: float) -> CallHistory:
         """Return the calls so far, for a client whose warm-up ended at `start`."""
         with self._lock:
-            end = min(self._end, time.monotonic())
+            end = min(self._end, clock.now())
             stalls = [*self._stalls, *self._stall_until(end)]
             return CallHistory(self._calls[:], start, end, self._in_flight, stalls, self._problem)
 
@@ -97,9 +97,9 @@ class Schedule:
         """
         try:
             with closing(self._caller):
-                due = time.monotonic()
-                while not self._finishing.wait(min(TICK_S, due - self._tick())):
-                    if (now := time.monotonic()) >= due:
+                due = clock.now()
+                while not clock.wait(self._finishing, min(TICK_S, due - self._tick())):
+                    if (now := clock.now()) >= due:
                         # Keep to the schedule, but after a late call wait at least half an interval.
                         due = max(due + self.interval_s, now + self.interval_s / 2)
                         self._call()
@@ -113,7 +113,7 @@ class Schedule:
         with self._lock:
             if self._end < NEVER:
                 return
-            start = time.monotonic()
+            start = clock.now()
             if self._backoff is not None and self._backoff.is_paused(start):
                 self.throttled.append(start)
                 return
@@ -160,7 +160,7 @@ class Schedule:
     def _tick(self) -> float:
         """Record that this thread runs, and return the time."""
         with self._lock:
-            now = time.monotonic()
+            now = clock.now()
             self._stalls += self._stall_until(now)
             self._last_tick = now
         return now

@@ -9,13 +9,13 @@ from __future__ import annotations
 import errno
 import math
 import socket
-import time
 from collections.abc import Callable, Sequence
 from contextlib import closing
 from functools import partial
 from typing import NamedTuple
 
 from evenkeel.base.confidentiality import free_text
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import map_in_threads
 from evenkeel.chaos.clients.addresses.process import forwarder
 from evenkeel.chaos.clients.functions.caller import Attempt, Caller, is_unfinished
@@ -65,7 +65,7 @@ def settle(
     so a failure of the relay after that time may explain the check's error. `ends` has the time at which each check was
     returned. Both are on the monotonic clock.
     """
-    last_progress_at = time.monotonic()
+    last_progress_at = clock.now()
     deadline = last_progress_at + (MAX_PATIENCES * patience_s or timeout_s)
     pending = list(range(len(checks)))
     answers: dict[int, _Answer] = {}  # the latest of each check
@@ -76,7 +76,7 @@ def settle(
 
     while True:
         # The last round begins after the patience has run out, so that no loss rests on an old answer.
-        is_last_round = time.monotonic() - last_progress_at >= patience_s
+        is_last_round = clock.now() - last_progress_at >= patience_s
         outcomes = map_in_threads(ask, pending, THREADS)
         for index, outcome in zip(pending, outcomes, strict=True):
             if isinstance(outcome, _Answer):
@@ -88,15 +88,15 @@ def settle(
                 answers.pop(index, None)
         pending = [index for index in pending if index not in answers or not answers[index].holds]
         if _Answer(holds=True) in outcomes:
-            last_progress_at, is_last_round = time.monotonic(), False
-        if not pending or is_last_round or time.monotonic() >= deadline:
+            last_progress_at, is_last_round = clock.now(), False
+        if not pending or is_last_round or clock.now() >= deadline:
             break
-        time.sleep(min(POLL_S, patience_s / MAX_PATIENCES))
+        clock.sleep(min(POLL_S, patience_s / MAX_PATIENCES))
     lost = sum(index in answers for index in pending)  # a pending check without an answer could not be evaluated
     problem = ""
     if pending and not lost:  # the checks that hold say nothing about these
         problem = f"{len(pending)} of {len(checks)} checks could not be evaluated ({why_unanswered})"
-    elif pending and time.monotonic() - last_progress_at < patience_s:
+    elif pending and clock.now() - last_progress_at < patience_s:
         problem = f"{len(pending)} of {len(checks)} checks did not hold yet, but the backlog was still draining"
     failure = next((answers[index].failure for index in pending if index in answers), "")
     first_lost_at = min((end for index, end in enumerate(ends) if index in pending and index in answers), default=None)
@@ -126,7 +126,7 @@ def _evaluate(check: Check, timeout_s: float, deadline: float, since: float) -> 
 
     The string is empty if the deadline had passed before the call.
     """
-    now = time.monotonic()
+    now = clock.now()
     if now >= deadline:
         return ""
     with closing(Caller()) as caller:

@@ -8,7 +8,6 @@ the monotonic clock, which all processes of this machine share; the header relat
 from __future__ import annotations
 
 import os
-import time
 import zlib
 from collections.abc import Iterable, Iterator, Sequence
 from enum import IntEnum
@@ -17,6 +16,7 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.base.confidentiality import private_files
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.clock import since_boot_s
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.history.calls import Call
@@ -266,8 +266,8 @@ class Writer:
         self._checksum = 0
         self._suspended_at_start_s = suspended_s()
         self._pending: list[Sample] = []
-        self.began = time.monotonic()
-        self._write([Header(began=self.began, wall=time.time(), targets=[target.public for target in targets])])
+        self.began = clock.now()
+        self._write([Header(began=self.began, wall=clock.unix_time(), targets=[target.public for target in targets])])
 
     def add(self, sample: Sample) -> None:
         """Buffer a sample until the next flush."""
@@ -301,4 +301,4 @@ def suspended_s() -> float:
     Probes are timed by the monotonic clock, which stops during a suspend. A suspend therefore leaves no gap between
     samples, and is detected by comparing that clock with the time since boot.
     """
-    return since_boot_s() - time.monotonic()
+    return since_boot_s() - clock.now()

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Sequence
 
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.prober.sample import Sample
 from evenkeel.chaos.history.writes import ApiWrites
 from evenkeel.chaos.safety import lease
@@ -44,7 +44,7 @@ def _read(rest: Rest, run: str) -> list[StoredWrite]:
     """
     written: list[StoredWrite] = []
     query: dict[str, str | int] = {"labelSelector": f"{RUN_LABEL}={run}", "limit": PAGE_SIZE}
-    deadline = time.monotonic() + READ_TIMEOUT_S
+    deadline = clock.now() + READ_TIMEOUT_S
     for _ in range(MAX_PAGES):
         page = rest.get(CONFIG_MAPS_PATH, ObjectList[_ConfigMap], query, timeout_s=15.0)
         written += [
@@ -54,7 +54,7 @@ def _read(rest: Rest, run: str) -> list[StoredWrite]:
         ]
         if not page.metadata.continue_:
             return list(dict.fromkeys(written))  # a repeated page is not a duplicate write
-        if time.monotonic() > deadline:
+        if clock.now() > deadline:
             raise RestError(f"GET {CONFIG_MAPS_PATH}: the list did not end within {READ_TIMEOUT_S:.0f} s")
         query["continue"] = page.metadata.continue_
     raise RestError(f"GET {CONFIG_MAPS_PATH}: the list did not end after {MAX_PAGES} pages of {PAGE_SIZE}")

@@ -12,7 +12,6 @@ from __future__ import annotations
 import math
 import secrets
 import threading
-import time
 from base64 import b64encode
 from collections.abc import Iterator, Sequence
 from http import HTTPStatus
@@ -22,6 +21,7 @@ import msgspec
 
 from evenkeel.base import progress
 from evenkeel.base.confidentiality import redact
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.clients.prober import inside
@@ -178,7 +178,7 @@ class Client:
                 break
             if self._lines and (pod.ready or not self._has_sidecars):
                 # Samples from before this time are dropped, because a sidecar proxy may still have been starting.
-                self._ready_at = time.monotonic() - POLL_S if self._has_sidecars else -math.inf
+                self._ready_at = clock.now() - POLL_S if self._has_sidecars else -math.inf
                 return ""
         return self.describe(pod)
 
@@ -240,7 +240,7 @@ class Client:
             self._thread.join(POLL_TIMEOUT_S * 3)
 
     def _poll_log(self) -> None:
-        while not self._stop.wait(self._poll_s):
+        while not clock.wait(self._stop, self._poll_s):
             self._try_reading_log()
 
     def _try_reading_log(self) -> None:
@@ -256,7 +256,7 @@ class Client:
             RestError: The request failed.
             LogError: The log can't be parsed.
         """
-        requested = time.monotonic()
+        requested = clock.now()
         missed = math.ceil((requested - self.last_line_at) / inside.INTERVAL_S) if self._lines else 0
         path = resource_path("pods", self.placement.namespace, self.pod, "log")
         text = self._rest.request(
@@ -265,7 +265,7 @@ class Client:
             {"container": CONTAINER, "tailLines": lines or missed + LOG_OVERLAP_LINES},
             timeout_s=self._timeout_s,
         )
-        responded = time.monotonic()
+        responded = clock.now()
         parsed = inside.parse_log(text.decode(errors="replace"), self._key, self.targets)
         with self._lock:
             self._lines |= {line.number: line for line in parsed}

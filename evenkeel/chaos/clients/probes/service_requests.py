@@ -11,7 +11,6 @@ defines none, and a *further* port is any port of the application but its main o
 from __future__ import annotations
 
 import secrets
-import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from http import HTTPStatus
@@ -23,6 +22,7 @@ from msgspec.structs import replace
 
 from evenkeel.base import progress
 from evenkeel.base.profile import Profile
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients import access
@@ -169,7 +169,7 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
     if not guesses:
         return Choice()
     with sending(context, guesses) as sender:
-        until = time.monotonic() + TRIAL_S
+        until = clock.now() + TRIAL_S
         wait_until(lambda: all(series.history.is_complete(until) for series in sender.series()), TRIAL_S + HANG_S + 1)
         trials: dict[str, list[Sample]] = {}
         waiting = {guess.name for guess in guesses}
@@ -206,7 +206,7 @@ def first_responses(sender: Sender, warm_up_s: float) -> list[Sent]:
     for _ in attempts(warm_up_s, POLL_S):
         sent = [series for series in sender.series() if series.target.service]
         failing = [series for series in sent if not any(call.ok for call in series.history.calls)]
-        has_tried = time.monotonic() > sender.started + TRIAL_S
+        has_tried = clock.now() > sender.started + TRIAL_S
         if not failing:
             break
         if has_tried and not any(all(map(_may_be_warming_up, _latest(series.history))) for series in failing):
@@ -268,7 +268,7 @@ class Sender:
     """The probe pods, and the prober on this machine, that send some requests. `sending` yields it."""
 
     def __init__(self, targets: Sequence[Target], pods: Sequence[Client], prober: Prober | None) -> None:
-        self.started = time.monotonic()
+        self.started = clock.now()
         self.nodes = {pod.node for pod in pods}
         self._targets = targets
         self._pods = pods
@@ -284,7 +284,7 @@ class Sender:
             recordings.append((pod.recording(), end))
         if self._prober is not None:
             # The local prober writes its samples in batches, so its file lags a little.
-            end = time.monotonic() - 2 * inside.INTERVAL_S
+            end = clock.now() - 2 * inside.INTERVAL_S
             recordings.append((self._prober.recording(), end))
         by_name = {name: (samples, end) for recording, end in recordings for name, samples in recording.samples.items()}
         return [

@@ -10,13 +10,14 @@ deleted in the next round. The supervisor keeps its samples until they are merge
 from __future__ import annotations
 
 import threading
-import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, field
 from math import inf
 from pathlib import Path
 
+from evenkeel.artifacts.tools import ArtifactError
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import Target
@@ -35,7 +36,6 @@ from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.lease import LeaseBusyError
 from evenkeel.chaos.safety.state import StateError
-from evenkeel.kube.artifacts.tools import ArtifactError
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.rest import Rest
 
@@ -50,7 +50,7 @@ RENEW_AFTER_S = LIFETIME_S / 2
 @dataclass(eq=False)
 class _Pod:
     client: Client
-    created: float = field(default_factory=time.monotonic)
+    created: float = field(default_factory=clock.now)
     witness: Witness = field(default_factory=Witness)
     first_read: float = inf  # the time of its newest line when its log was first read
     behind_since: float = inf
@@ -95,7 +95,7 @@ class Supervisor:
         self._pods: list[_Pod] = []
         self._failed: dict[str, float] = {}  # when a node last lost a pod for no known reason
         self._searched = -inf
-        self._merged_until = time.monotonic()
+        self._merged_until = clock.now()
         self._merger = Merger(targets, self._merged_until)
         self._until = inf
         self._removal = ExitStack()
@@ -120,7 +120,7 @@ class Supervisor:
             session.acquire_lease(self._rest)  # or another run would delete the namespace when it ends
             session.guard.check()
             self._existing = self._removal.enter_context(closing(ProbePods(self._context, session, self._targets)))
-            self._replenish(self._nodes(), time.monotonic())
+            self._replenish(self._nodes(), clock.now())
         except (GuardError, JournalError, StateError, LeaseBusyError, ArtifactError) as error:
             raise ProbeError(f"--probe-pods: {error}") from error
         first = list(self._pods)
@@ -171,13 +171,13 @@ class Supervisor:
         """Supervise the pods until stopped. Then write the remaining samples, and the end marker of the file."""
         try:
             with closing(Writer(self.path, self._targets)) as writer:
-                while not self._stopped.wait(POLL_S / 2):
+                while not clock.wait(self._stopped, POLL_S / 2):
                     self._step(writer)
                 for pod in self._pods:
                     # A pod whose log ends early may have been lost, so its last failures must not count.
                     if pod.client.last_line_at < self._until:
                         pod.retire()
-                self._merge(writer, min(self._until, time.monotonic()))
+                self._merge(writer, min(self._until, clock.now()))
                 writer.end()
         except Exception as error:  # the rest of the observation goes on, and reports this
             self.ended_early = f"{type(error).__name__}: {error}"
@@ -186,7 +186,7 @@ class Supervisor:
 
     def _step(self, writer: Writer) -> None:
         """Do one round of supervision: examine the pods, write the settled samples, and create and delete pods."""
-        nodes, now = self._nodes(), time.monotonic()
+        nodes, now = self._nodes(), clock.now()
         self._examine(nodes, now)
         self._retire_spare(nodes, now)
         # A written sample can't be withdrawn if its pod later turns out to be in trouble. So samples are written only

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Mapping, Sequence
 
 import msgspec
@@ -11,6 +10,7 @@ import msgspec
 from evenkeel.base import progress
 from evenkeel.base.profile import Profile, on_kind
 from evenkeel.base.profile.fields import Objective
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
@@ -112,11 +112,11 @@ class Objectives:
 
     def read(self, start: float, end: float) -> dict[str, Reading]:
         """Return the result of each query from `start` until the first scrape after `end` (monotonic times)."""
-        deadline = time.monotonic() + MAX_SAMPLE_AGE_S
+        deadline = clock.now() + MAX_SAMPLE_AGE_S
         readings = {}
         for objective in self._objectives:
             try:
-                offset = time.time() - time.monotonic() + self._prometheus.clock().ahead_s
+                offset = clock.unix_time() - clock.now() + self._prometheus.clock().ahead_s
                 readings[objective.query] = self._read(objective, start + offset, end + offset, deadline)
             except PrometheusError as error:
                 readings[objective.query] = Reading(problem=str(error))
@@ -128,14 +128,14 @@ class Objectives:
         `start` and `end` are Unix times on Prometheus' clock. The wait ends at `deadline` on the monotonic clock.
         """
         selectors = promql.current_selectors(objective.query)
-        for _ in attempts(deadline - time.monotonic(), POLL_S):
+        for _ in attempts(deadline - clock.now(), POLL_S):
             sample_times = {selector: times for selector in selectors if (times := self._sample_times(selector))}
             if all(min(times) >= end for times in sample_times.values()):
                 break
         last_sample = max([end, *(max(times) for times in sample_times.values())])
         step_s = max(1, math.ceil((last_sample - start) / MAX_STEPS))
         steps = range(math.floor(start), math.ceil(last_sample) + step_s, step_s)
-        time.sleep(step_s)  # the last step must not lie in the future
+        clock.sleep(step_s)  # the last step must not lie in the future
         labelled = self._prometheus.evaluate_range(objective.query, steps)
         result = [msgspec.structs.replace(series, labels={}) for series in labelled]  # a label may hold a secret
         # Prometheus repeats the last sample for five minutes, so a value does not show that anything was scraped. Check
@@ -172,11 +172,11 @@ class ObjectivesOnKind(Objectives):
         An objective without a value is awaited only for `EMPTY_TIMEOUT_S`. An objective that is still missed at the end
         is remembered, so that the fault is not blamed for it.
         """
-        started = time.monotonic()
+        started = clock.now()
         for _ in attempts(BASELINE_TIMEOUT_S, POLL_S):
             unmet = {objective.query: text for objective in self._objectives if (text := self._problem(objective))}
             self._missed_before = {query: text for query, text in unmet.items() if text != EMPTY}
-            awaited = unmet if time.monotonic() - started < EMPTY_TIMEOUT_S else self._missed_before
+            awaited = unmet if clock.now() - started < EMPTY_TIMEOUT_S else self._missed_before
             if not awaited:
                 return
             progress.report("waiting until the objectives are met")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from itertools import dropwhile, pairwise
 from pathlib import Path
 
@@ -10,6 +9,7 @@ from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile import matches_any_glob
 from evenkeel.base.profile.fields import Traffic
 from evenkeel.base.result.model import EPISODE_GAP_S
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
@@ -134,7 +134,7 @@ class UserTraffic:
             problems.append(TOO_MANY_NAMES)
         if is_cpu_bound(statuses):
             problems.append(f"Locust uses a whole core: {CPU_HINT}")
-        if (silent_s := time.monotonic() - recording.until) > MAX_SAMPLE_WAIT_S:
+        if (silent_s := clock.now() - recording.until) > MAX_SAMPLE_WAIT_S:
             problems.append(f"Locust reported nothing in the last {silent_s:.0f} s")
         return CallHistory(
             sorted(calls, key=lambda call: call.start),
@@ -171,7 +171,7 @@ class UserTraffic:
         """
         if self.limit_s is None:
             return True
-        timed_out = time.monotonic() - recovered > self.limit_s + self._traffic.timeout_s + MAX_SAMPLE_WAIT_S
+        timed_out = clock.now() - recovered > self.limit_s + self._traffic.timeout_s + MAX_SAMPLE_WAIT_S
         return timed_out or self._has_settled(since, recovered)
 
     def _has_settled(self, since: float, recovered: float) -> bool:
@@ -198,7 +198,7 @@ class UserTraffic:
 
     def wait_until_conclusive(self, since: float) -> None:
         """Wait until the requests in flight have ended, and those that failed have recovered or exceeded the limit."""
-        recovered = time.monotonic()
+        recovered = clock.now()
         for _ in attempts(self._traffic.timeout_s + MAX_SAMPLE_WAIT_S, POLL_S):
             if self._has_settled(since, recovered):
                 return
@@ -209,7 +209,7 @@ class UserTraffic:
             return
         self._stopped = True
         try:
-            age_s = time.monotonic() - self._locust.recording().until
+            age_s = clock.now() - self._locust.recording().until
             silent = f"Locust reported nothing in the last {age_s:.0f} s" if age_s > MAX_STATUS_AGE_S else ""
             self._early_end = self._locust.exit_reason or silent
         finally:

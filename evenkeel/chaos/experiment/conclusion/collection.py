@@ -5,6 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import recoveries
 from evenkeel.chaos.checks.history import (
     ClusterEvents,
@@ -106,7 +107,7 @@ def _describe(run: ExperimentRun) -> Result:
         proven=text(run.times.proven),
         healed=text(run.times.rollback_finished),
         healthy=text(run.times.healthy),
-        finished=text(run.clock.now()),
+        finished=text(clock.now()),
         blast_radius=run.injection.blast_radius,
         hit=run.injection.hit,
     )
@@ -180,7 +181,7 @@ def _probes(run: ExperimentRun, measurement: Measurement) -> Probes:
         run.problems.append(f"not measured: {error}")
     return Probes(
         since=measurement.steady_since,
-        until=min(measurement.probed_until, run.clock.now()),
+        until=min(measurement.probed_until, clock.now()),
         outside=None if outside is None else outside.public,
         pods=[
             ProbePod(

@@ -32,7 +32,7 @@ from evenkeel.chaos.clients.outages import Interval, Window, overlap
 from evenkeel.chaos.clients.prober import config
 from evenkeel.chaos.clients.traffic import objectives
 from evenkeel.chaos.history.cluster_history import SETTLE_S
-from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Corroboration, Proof, Result, Target
 from evenkeel.model.impact.columns import SCENARIOS
 from evenkeel.model.impact.outage_limit import NO_LIMIT, OutageLimit, ServiceClass, ServiceNames, allowed_outage
@@ -74,7 +74,7 @@ class Observation(Struct, frozen=True, kw_only=True, tag_field="format", tag="ev
     disruptions: Sequence[ObservedDisruption]
     rows: Mapping[str, Row]
     policy: Profile
-    clock: Clock
+    clock: WallClock
     client_keys: Mapping[str, int] = {}
     readings: Mapping[str, objectives.Reading] = {}  # by the query of an objective
     checks: Sequence[Check] = ()

@@ -10,6 +10,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.outages import Interval, last_healthy_interval
 from evenkeel.chaos.clients.prober.prober import Prober
@@ -26,7 +27,7 @@ from evenkeel.chaos.clients.probes import network_policy
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
-from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.kube.rest import RestError
 
 TIMEOUT_S = 40.0  # the longest wait for a baseline
@@ -42,7 +43,7 @@ class NoBaselineError(Exception):
 class Baseline:
     """Finds the baseline in the samples of `prober` and of the probe pods that the function `clients` returns."""
 
-    clock: Clock
+    clock: WallClock
     prober: Prober | None
     clients: Callable[[], Sequence[Client]]
     max_age_s: float  # the newest sample of each target may be at most this old
@@ -82,7 +83,7 @@ class Baseline:
             return None
         since = max(interval.start for interval in steady_intervals)
         until = min(interval.end for interval in steady_intervals)
-        return Interval(since, until) if self.clock.now() - until <= self.max_age_s else None
+        return Interval(since, until) if clock.now() - until <= self.max_age_s else None
 
     def _explanation(self) -> str:
         """Describe which probes failed, with advice if a NetworkPolicy may be the cause."""

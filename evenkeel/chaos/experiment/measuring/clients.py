@@ -9,6 +9,7 @@ from __future__ import annotations
 import logging
 
 from evenkeel.base import progress
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, TIMEOUT_S, Target
 from evenkeel.chaos.clients.prober.sample import ProbeRecording
@@ -203,7 +204,7 @@ def current_recordings(run: ExperimentRun, measurement: Measurement) -> list[Pro
     return [
         probe_client.recording()
         for probe_client in measurement.clients
-        if probe_client.node not in affected and run.clock.now() - probe_client.last_line_at < MAX_LAG_S
+        if probe_client.node not in affected and clock.now() - probe_client.last_line_at < MAX_LAG_S
     ]
 
 

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping
 
 from evenkeel.base import progress
 from evenkeel.base.result.dependency_outcomes import Impairment
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -37,7 +38,7 @@ def finish(run: ExperimentRun, measurement: Measurement) -> None:
         return
     guard = run.active_session.guard
     before = after = edge_filters.read_states(run.context, victim)
-    measurement.connections_reset = run.clock.now()
+    measurement.connections_reset = clock.now()
     if victim.edges[0].impairment is Impairment.BLOCK:
         progress.report("resetting the connections")
         edge_filters.reset_connections(run.context.with_guard(guard.check, run.monitor.change), victim)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts
 from evenkeel.chaos.clients.prober.sample import SamplesError
 from evenkeel.chaos.clients.probes import api_writes
@@ -25,7 +26,7 @@ def run_final_checks(run: ExperimentRun, measurement: Measurement) -> None:
     _check_observations(run, measurement)
     if measurement.writer is not None:
         measurement.writer.finish()
-    measurement.probed_until = run.clock.now()
+    measurement.probed_until = clock.now()
     measurement.active_prober.stop()
     measurement.read_cpu_usage(run)  # only now, because entering the nodes can disturb the probes
     clients.read_back(measurement, measurement.probed_until)

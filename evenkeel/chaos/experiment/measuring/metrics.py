@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import logging
-import time
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 
@@ -14,6 +13,7 @@ from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, metric_n
 from evenkeel.base import progress
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile import ErrorRatio
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks.corroboration import errors, recovered, reliability
 from evenkeel.chaos.checks.corroboration.corroborate import observations, within_blast_radius
 from evenkeel.chaos.context.application import Application
@@ -92,26 +92,26 @@ def _await_recovery(
     cluster or a clock has jumped.
     """
     rules, context = run.profile.corroboration.errors, run.context
-    started = time.monotonic()
+    started = clock.now()
     max_wait_s = max_wait_s if next_fault == NEVER else 0
-    first_clock = prometheus.clock()
+    first_offset = prometheus.clock()
     with _reading_cluster(prometheus):
         replicas = _replicas(context)
     # This first query only finds the scrape interval, from which the waiting times follow.
-    period = _period(run, first_clock, probed_until, next_fault, MAX_LOOKBACK_S)
+    period = _period(run, first_offset, probed_until, next_fault, MAX_LOOKBACK_S)
     period, _, _ = _read_targets(prometheus, run, replicas, period)
     interval_s = scrape_interval(period.up_series) or 0.0
     catch_up_s = 2 * interval_s + SCRAPE_MARGIN_S
     until_second_scrape_s = 0.0 if period.healthy is None else period.healthy + 2 * interval_s - period.now
-    time.sleep(max(reliability.MIN_CLOCK_COMPARISON_GAP_S, min(until_second_scrape_s, max_wait_s)))
+    clock.sleep(max(reliability.MIN_CLOCK_COMPARISON_GAP_S, min(until_second_scrape_s, max_wait_s)))
     while True:
-        clock = prometheus.clock()
+        offset = prometheus.clock()
         # This is how far this machine's wall clock has jumped since the run began.
-        clock_step_s = time.time() - run.clock.to_unix_time(time.monotonic())
-        period = _period(run, clock, probed_until, next_fault, lookback_s=catch_up_s)
+        clock_step_s = clock.unix_time() - run.clock.to_unix_time(clock.now())
+        period = _period(run, offset, probed_until, next_fault, lookback_s=catch_up_s)
         period, own, hit_nodes = _read_targets(prometheus, run, replicas, period)
-        problem = reliability.clock_problem(first_clock, clock, clock_step_s)
-        timed_out = time.monotonic() - started > min(catch_up_s, max_wait_s)
+        problem = reliability.clock_problem(first_offset, offset, clock_step_s)
+        timed_out = clock.now() - started > min(catch_up_s, max_wait_s)
         # A pod that was just deleted looks like one of another cluster until its series end.
         sample_problem = own.problem or reliability.sample_problem(period)
         if problem or (sample_problem and timed_out):
@@ -136,7 +136,7 @@ def _await_recovery(
             raise UnusableMetricsError("another fault was in place before Prometheus could show the recovery")
         if timed_out or not (sample_problem or lags_behind_cluster):
             return metrics
-        time.sleep(max(1.0, min(interval_s, 5.0)))
+        clock.sleep(max(1.0, min(interval_s, 5.0)))
 
 
 @contextmanager
@@ -194,7 +194,7 @@ def _replicas(context: ExperimentContext) -> Mapping[Application, int]:
 
 
 def _period(
-    run: ExperimentRun, clock: ClockOffset, probed_until: float, next_fault: float, lookback_s: float
+    run: ExperimentRun, offset: ClockOffset, probed_until: float, next_fault: float, lookback_s: float
 ) -> QueryPeriod:
     """Return the times of the experiment on Prometheus' clock.
 
@@ -202,16 +202,16 @@ def _period(
     """
 
     def prometheus_time(monotonic: float) -> float:
-        return run.clock.to_unix_time(monotonic) + clock.ahead_s
+        return run.clock.to_unix_time(monotonic) + offset.ahead_s
 
-    now = min(time.time() + clock.ahead_s, prometheus_time(next_fault))
+    now = min(clock.unix_time() + offset.ahead_s, prometheus_time(next_fault))
     return QueryPeriod(
         injected=prometheus_time(run.times.injected),
         healthy=None if run.times.healthy == NEVER else prometheus_time(run.times.healthy),
         now=now,
         start=prometheus_time(run.times.injected - lookback_s),
         probed_until=min(now, prometheus_time(probed_until)),
-        clock_error_s=clock.error_s,
+        clock_error_s=offset.error_s,
     )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.chaos.clients.probes import client, user_probes
 from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
 from evenkeel.chaos.context.experiment_context import desired_replicas
@@ -12,7 +13,6 @@ from evenkeel.chaos.experiment.measuring import clients, service_names, services
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps.preparation import NotStartedError, request_failed, role_advice
 from evenkeel.chaos.safety import preflight, run_namespace
-from evenkeel.kube.artifacts.tools import ArtifactError
 from evenkeel.kube.rest import RestError
 
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from evenkeel.base.result.model import EPISODE_GAP_S
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.checks.ongoing_outages import LimitedCalls
 from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD
@@ -76,7 +77,7 @@ class ProbeStatus(Clients):
             if outage_s > limit_s:
                 return f"{request} has been out for {outage_s:.1f} s"
         hit_nodes = clients.affected_nodes(run.fault, run.victim)
-        now = run.clock.now()
+        now = clock.now()
         inside = [client.recording() for client in measurement.clients if client.node not in hit_nodes]
         return ongoing_outages.exceeded(
             [prober.recording(), *inside],

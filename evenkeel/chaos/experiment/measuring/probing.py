@@ -5,10 +5,10 @@ The prober sends API reads, API writes, and requests to the application and to t
 
 from __future__ import annotations
 
-import time
-
 import msgspec
 
+from evenkeel.artifacts.tools import ArtifactError
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.data.system import DataError
 from evenkeel.chaos.clients.data.workload import DataWorkload
@@ -26,7 +26,6 @@ from evenkeel.chaos.faults.observers import probe_targets, write_url
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.rollback import rollback
 from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, RUN_LABEL, remove_writes
-from evenkeel.kube.artifacts.tools import ArtifactError
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import resource_path
 
@@ -79,7 +78,7 @@ def start(run: ExperimentRun, measurement: Measurement) -> None:
 def cooldown(run: ExperimentRun) -> None:
     """Go on measuring the recovered cluster for a short time, and check that it stays healthy."""
     if run.times.healthy < NEVER:
-        time.sleep(run.experiment.cooldown_s)
+        clock.sleep(run.experiment.cooldown_s)
         if problems := run.context.health_problems():
             run.problems.append(f"became unhealthy again after the recovery: {'; '.join(problems)}")
 

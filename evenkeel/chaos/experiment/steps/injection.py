@@ -7,6 +7,7 @@ from fnmatch import fnmatchcase
 
 from evenkeel.base import progress
 from evenkeel.base.crash import raise_if_crash
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.aim import NamedNode, NamedZone
 from evenkeel.chaos.context.application import TEMPLATE_KINDS
@@ -189,13 +190,13 @@ def inject(run: ExperimentRun) -> None:
     progress.report(f"{run.fault.title}: {run.victim}")
     guard.check()
     run.monitor.check()
-    run.times.injected = run.clock.now()
+    run.times.injected = clock.now()
     try:
         run.fault.inject(run.context.with_guard(guard.check, run.monitor.change), run.victim)
     except NewPodError as error:
         run.injection.has_crashed = True
         run.monitor.stop(f"{new_pods.CONDITION}: {error}")
-    run.times.injection_finished = run.clock.now()
+    run.times.injection_finished = clock.now()
     guard.check()  # raises if this process was paused, so that the change is rolled back at once
     logger.info("injected %s: %s", run.fault.title, run.victim)
     _start_retries(run)
@@ -233,7 +234,7 @@ def verify(run: ExperimentRun) -> None:
             run.injection.after = {**fault.evidence(run.context, victim), **run.injection.retries.evidence}
             last_error = None
             if fault.verify(victim, run.injection.before, run.injection.after):
-                run.times.proven = run.clock.now()
+                run.times.proven = clock.now()
                 break
         except Exception as error:  # any request can fail in a disrupted cluster, so retry
             last_error = error

@@ -6,6 +6,7 @@ import threading
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks.record import Influence, Interference
 from evenkeel.chaos.clients.probes import routes
 from evenkeel.chaos.clients.probes.placements import RUN_ID_LABEL
@@ -135,7 +136,7 @@ def yielding_quota(run: ExperimentRun) -> Iterator[None]:
 
     def watch() -> None:
         previous: set[str] = set()
-        while not ended.wait(QUOTA_POLL_S):
+        while not clock.wait(ended, QUOTA_POLL_S):
             with suppress(ClusterError):
                 current = {pod.metadata.uid for each in targeted(run.context) for pod in each.app_pods()}
                 if current == previous:  # a controller retries for a while after a stopping pod has freed its quota

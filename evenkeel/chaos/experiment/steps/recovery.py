@@ -6,13 +6,13 @@ A time is `NEVER`, which is infinity, until its event happens.
 from __future__ import annotations
 
 import logging
-import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
 from evenkeel.base import progress
 from evenkeel.base.result.model import EPISODE_GAP_S
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients import access
@@ -104,7 +104,7 @@ def observe(run: ExperimentRun, clients: Clients, meanwhile: Callable[[], None] 
     elapsed = -NEVER  # so that there is at least one poll
     while elapsed < max_s and not run.is_invalidated:
         # `skipped_s` is the waiting time that was saved by evicting a failed node's pods early.
-        elapsed = run.clock.now() - run.times.injection_finished + run.times.skipped_s
+        elapsed = clock.now() - run.times.injection_finished + run.times.skipped_s
         run.active_session.guard.check()
         run.monitor.check()
         if clients.have_ended() or access.is_lost(run.context):
@@ -113,7 +113,7 @@ def observe(run: ExperimentRun, clients: Clients, meanwhile: Callable[[], None] 
         is_cluster_recovered = elapsed >= min_s and has_recovered(run.fault.observers, run.observed)
         cluster_recovered_after_s = min(cluster_recovered_after_s, elapsed) if is_cluster_recovered else NEVER
         are_probes_recovered = is_cluster_recovered and clients.have_recovered()
-        probes_recovered_at = min(probes_recovered_at, run.clock.now()) if are_probes_recovered else NEVER
+        probes_recovered_at = min(probes_recovered_at, clock.now()) if are_probes_recovered else NEVER
         if are_probes_recovered:
             # The user's own traffic may still fail although the probes succeed. Keep the fault in place until that is
             # decided, because the rollback would cut such an outage short.
@@ -124,7 +124,7 @@ def observe(run: ExperimentRun, clients: Clients, meanwhile: Callable[[], None] 
             break
         elif meanwhile is not None and not is_cluster_recovered:
             meanwhile()
-        time.sleep(POLL_S)
+        clock.sleep(POLL_S)
     refresh_evidence(run)
 
 
@@ -178,7 +178,7 @@ def roll_back(run: ExperimentRun) -> None:
     run.injection.retries.stop()
     if run.injection.retries.problem:
         run.problems.append(run.injection.retries.problem)
-    run.times.rollback_started = min(run.times.rollback_started, run.clock.now())
+    run.times.rollback_started = min(run.times.rollback_started, clock.now())
     # A fault that disrupts for as long as it is in place, such as a freeze, is `lifted` by its rollback.
     if run.times.injected < NEVER and not run.fault.is_transient:
         run.times.lifted = run.times.rollback_started
@@ -196,7 +196,7 @@ def roll_back(run: ExperimentRun) -> None:
         run.injection.is_rollback_incomplete |= bool(result.incomplete)
         if result.failed:
             raise RollbackFailedError(f"rollback failed: {'; '.join(result.failed)}; run `evenkeel cluster heal`")
-    run.times.rollback_finished = run.clock.now()
+    run.times.rollback_finished = clock.now()
 
 
 def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
@@ -218,7 +218,7 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
         return "nobody waited for a healthy cluster, because healthy_within_s is 0"
     progress.report(f"waiting for a healthy cluster, for up to {timeout_s:.0f} s")
     healthy_since = NEVER  # infinity for as long as the cluster has a problem
-    started = run.clock.now()
+    started = clock.now()
     for _ in attempts(NEVER, HEALTH_POLL_S):
         if run.is_ending_early:
             return ""
@@ -229,9 +229,9 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
             )
         if access.is_lost(run.context):
             return ""  # the verdict reports the lost access
-        healthy_since = NEVER if problems else min(healthy_since, run.clock.now())
-        settled = run.clock.now() - healthy_since >= experiment.settle_s and not clients.unsteady()
-        if settled and run.clock.now() - clients.last_api_failure() >= experiment.reports_s:
+        healthy_since = NEVER if problems else min(healthy_since, clock.now())
+        settled = clock.now() - healthy_since >= experiment.settle_s and not clients.unsteady()
+        if settled and clock.now() - clients.last_api_failure() >= experiment.reports_s:
             run.times.healthy = healthy_since
             run.checks += run.injection.victim_nodes.checks()
             _await_shutdowns(run)
@@ -239,7 +239,7 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
             return ""
         # Once the cluster is healthy, the requests have at most `respond_within_s` to recover too.
         deadline = min(started + timeout_s, healthy_since + (experiment.respond_within_s or NEVER))
-        if run.clock.now() > deadline:
+        if clock.now() > deadline:
             problems = problems or _late_clients(run, clients, deadline)
             if problems:
                 break
@@ -252,7 +252,7 @@ def _late_clients(run: ExperimentRun, clients: Clients, deadline: float) -> list
     A request is late if it failed after the deadline, or if it still does not succeed steadily although it has had
     enough time since the deadline to show that.
     """
-    is_overdue = run.clock.now() > deadline + EPISODE_GAP_S + HEALTH_POLL_S
+    is_overdue = clock.now() > deadline + EPISODE_GAP_S + HEALTH_POLL_S
     if late := [name for name, failed in clients.unsteady().items() if failed > deadline or is_overdue]:
         return [f"probes still fail: {join_truncated(late)}"]
     return ["requests to the API still fail at times"] if clients.last_api_failure() > deadline else []
@@ -267,7 +267,7 @@ def note_ended_effects(runs: Sequence[ExperimentRun]) -> None:
         if run.times.healthy < NEVER and run.times.effects_ended == NEVER and not run.is_ending_early:
             with suppress(ClusterError):  # if this fails, the enclosing block sets the time later
                 if all(_has_settled(run, run.context.about(app)) for app in run.context.all_applications):
-                    run.times.effects_ended = run.clock.now()
+                    run.times.effects_ended = clock.now()
 
 
 def _has_settled(run: ExperimentRun, context: ExperimentContext) -> bool:

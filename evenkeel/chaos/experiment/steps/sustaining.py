@@ -9,6 +9,7 @@ import logging
 import threading
 from collections.abc import Callable
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults.fault import EscapeWatch, Persistence
@@ -74,7 +75,7 @@ class Sustainer:
     def _sustain(self) -> None:
         """Renew the timers and check the fault periodically, until the rollback begins."""
         run = self._run
-        while not (self._closed.wait(RENEW_INTERVAL_S) or self._is_over()):
+        while not (clock.wait(self._closed, RENEW_INTERVAL_S) or self._is_over()):
             try:
                 run_concurrently(run.context.cluster.renew_timers, run.victim.nodes)
             except Exception as error:  # if a timer fires because of this, a check finds the fault gone
@@ -83,7 +84,7 @@ class Sustainer:
 
     def _watch(self, escapes: EscapeWatch) -> None:
         """Poll for anything that escapes the fault, until the rollback begins."""
-        while not (self._closed.wait(ESCAPE_POLL_S) or self._is_over()):
+        while not (clock.wait(self._closed, ESCAPE_POLL_S) or self._is_over()):
             try:
                 escapes.poll()
             except Exception as error:  # any request can fail in a disrupted cluster; the last poll must succeed
@@ -129,7 +130,7 @@ class Sustainer:
             run.injection.after = evidence
             if not (reason := fault.persistence.why_no_effect(run.victim, evidence, run.has_test_code)):
                 return ""
-            if run.clock.now() >= deadline or self._closed.wait(POLL_S):
+            if clock.now() >= deadline or clock.wait(self._closed, POLL_S):
                 run.times.proven = NEVER
                 return reason
 
@@ -154,12 +155,12 @@ class Sustainer:
                     return
                 problem = f"is not known to have lasted until its rollback: {error}"
                 continue
-            absent_since = min(absent_since, run.clock.now())
+            absent_since = min(absent_since, clock.now())
             problem = (
                 f"was no longer in place {absent_since - run.times.injected:.0f} s after the injection, before its "
                 "rollback: it has expired, or something else has changed it. Shorten the block, or pause what did that"
             )
-            if run.clock.now() - absent_since >= ABSENCE_S:
+            if clock.now() - absent_since >= ABSENCE_S:
                 break
         if not (self._is_over() or run.problems):
             run.problems.append(f"the fault on {run.victim} {problem}")

@@ -10,7 +10,6 @@ import logging
 import os
 import re
 import tempfile
-import time
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -19,6 +18,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.faults.changes import revision_history, stale_pods
 from evenkeel.chaos.faults.pods.revisions import kept_pods
@@ -188,7 +188,7 @@ def undo(
         # stale if it is new since the edit, or if a container that reads the object has restarted since.
         if current is not None and stale_pods.consumers(rest, current):
             if edit.stale is None:  # a retry reuses the list of the first attempt
-                time.sleep(STATUS_DELAY_S)
+                clock.sleep(STATUS_DELAY_S)
                 container_ids = stale_pods.consumers(rest, current)
                 started_since_edit = [pod for pod, ids in container_ids.items() if ids != edit.consumers.get(pod)]
                 edit = _noted(file, replace(edit, stale=started_since_edit))

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import time
-
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.application import Application, any_owns, api_path
 from evenkeel.chaos.context.experiment_context import ExperimentContext, is_rolling_out
@@ -55,7 +54,7 @@ class ObservedChange(Fault):
         members = {_key(app): any_owns(context.rest, [app]) for app in apps}
         self._follower = Follower(context.rest, ClusterHistory(members), nodes=not context.cluster.confined_to)
         self._follower.start()
-        self._began = time.monotonic()
+        self._began = clock.now()
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         return {}
@@ -69,7 +68,7 @@ class ObservedChange(Fault):
 
         Raises `UnprovenError` if no pod was changed, and `ClusterError` if the change does not finish in time.
         """
-        since = time.monotonic()
+        since = clock.now()
         unfinished = ""
         for _ in attempts(end.timeout_s, POLL_S):
             end.check()
@@ -77,7 +76,7 @@ class ObservedChange(Fault):
                 continue
             if any(self._was_changed(context, app, end.next_fault) for app in context.applications):
                 return
-            if time.monotonic() > since + self.timing.verify_timeout_s:
+            if clock.now() > since + self.timing.verify_timeout_s:
                 break
         if unfinished:
             raise ClusterError(f"timed out after {end.timeout_s:g} s waiting for the end of the change: {unfinished}")

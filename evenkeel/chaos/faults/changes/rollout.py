@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Collection
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.application import STATEFUL_SET
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
@@ -47,7 +47,7 @@ def await_stall(context: ExperimentContext, old_revisions: Collection[str], end:
     Raises:
         UnprovenError: The rollout has finished, or waits for something other than a new pod.
     """
-    furthest, progressed_at = 0, time.monotonic()
+    furthest, progressed_at = 0, clock.now()
     for _ in attempts(math.inf, POLL_S):
         end.check()
         if has_finished(context):
@@ -57,8 +57,8 @@ def await_stall(context: ExperimentContext, old_revisions: Collection[str], end:
         if any(map(_has_failed, new)):
             return
         if (progress := len(new) + sum(pod.ready for pod in new)) > furthest:
-            furthest, progressed_at = progress, time.monotonic()
-        if time.monotonic() - progressed_at > end.timeout_s:
+            furthest, progressed_at = progress, clock.now()
+        if clock.now() - progressed_at > end.timeout_s:
             if all(pod.ready for pod in new):
                 raise UnprovenError(
                     f"the rollout of {context.app} has made no progress for {end.timeout_s:g} s, "

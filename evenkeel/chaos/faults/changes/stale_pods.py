@@ -9,13 +9,13 @@ Source: Kubernetes documentation, "ConfigMaps", section "Mounted ConfigMaps are 
 from __future__ import annotations
 
 import math
-import time
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
@@ -160,7 +160,7 @@ def _replace_in(
         ready = sum(pod.ready for pod in pods)
         controllers = {pod.controller.name for pod in pods if pod.controller}
         is_complete = ready + sum(unready.get(name, 0) for name in controllers) >= desired_replicas(workload)
-        complete_since = min(complete_since, time.monotonic()) if is_complete else math.inf
+        complete_since = min(complete_since, clock.now()) if is_complete else math.inf
         obstacle = f"{app} did not get all of its replicas Ready"
         if not stale:
             if is_complete:
@@ -178,7 +178,7 @@ def _replace_in(
             new = [pod for pod in pods if pod.metadata.uid not in original]
             if new and not any(map(canary.has_stayed_healthy, new)):
                 continue
-        if victim.ready and time.monotonic() - complete_since < workload.spec.min_ready_seconds:
+        if victim.ready and clock.now() - complete_since < workload.spec.min_ready_seconds:
             continue
         if obstacle := _why_not_deletable(app, victim, pods, accept_outage):
             break
@@ -190,7 +190,7 @@ def _replace_in(
             and (budgets := budget_violations(binding_budgets(rest, app.namespace), [victim]))
         ):
             obstacle = f"{budgets[0].object} allows no disruption"
-            if time.monotonic() - complete_since > workload.spec.min_ready_seconds + BUDGET_TIMEOUT_S:
+            if clock.now() - complete_since > workload.spec.min_ready_seconds + BUDGET_TIMEOUT_S:
                 break
             continue
         overlap.delete_pod(rest, victim)

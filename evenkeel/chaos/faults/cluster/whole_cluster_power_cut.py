@@ -5,10 +5,10 @@ Outages are measured from the power cut, so they include the time without power.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Mapping
 from typing import Any
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import elections, node_failures, pod_dns
 from evenkeel.chaos.faults.disruption import FaultDisruption
@@ -89,7 +89,7 @@ class WholeClusterPowerCut(Fault):
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         node_failures.power_off(context, victim)
-        time.sleep(POWER_OFF_DURATION_S)
+        clock.sleep(POWER_OFF_DURATION_S)
         node_failures.power_on(context.cluster, victim.nodes)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:

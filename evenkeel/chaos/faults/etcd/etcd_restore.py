@@ -8,10 +8,10 @@ from a revision that now means something else. The control-plane components are 
 from __future__ import annotations
 
 import secrets
-import time
 from collections.abc import Mapping, Sequence
 from functools import partial
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import static_pods
@@ -92,7 +92,7 @@ class EtcdRestore(Fault):
         source, _ = victim.tag.split()
         save = ("snapshot", "save", _snapshot_path(cluster, source), f"--command-timeout={SNAPSHOT_TIMEOUT_S:.0f}s")
         members.etcdctl(cluster, source, *save, timeout_s=SNAPSHOT_TIMEOUT_S)
-        time.sleep(DATA_LOSS_WINDOW_S)
+        clock.sleep(DATA_LOSS_WINDOW_S)
         stop_members(cluster, victim.nodes)
         run_concurrently(partial(member_replacement.move_data_away, cluster), victim.nodes)
 

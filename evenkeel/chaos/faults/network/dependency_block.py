@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import time
-
 from evenkeel.base.result.dependency_outcomes import Impairment
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.fault_checks import Ending
@@ -21,7 +20,7 @@ RESET_REFUSAL_S = 1.0
 def _reset(context: ExperimentContext, victim: Victim) -> Check:
     """Reset the callers' connections to their dependencies, and refuse new ones for at least `RESET_REFUSAL_S`."""
     edge_filters.reset_connections(context, victim)
-    time.sleep(RESET_REFUSAL_S)
+    clock.sleep(RESET_REFUSAL_S)
     return checked("connections-reset", True, f"the connections of {victim} were reset")
 
 

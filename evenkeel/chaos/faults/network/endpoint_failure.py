@@ -7,12 +7,12 @@ balancer, gateway or mesh with outlier detection can take it out of rotation.
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Mapping
 from urllib.parse import urljoin
 from urllib.request import urlopen
 
 from evenkeel.base.confidentiality.redact import address
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import FaultDisruption, with_effect
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
@@ -161,7 +161,7 @@ class EndpointFailure(Fault):
                 f"can't inject the fault: {victim} was deleted or has no IP address; run the experiment again"
             )
         shell(context.cluster, victim.node, filter_script(pod_ip, victim.target))
-        time.sleep(FAILURE_DURATION_S)
+        clock.sleep(FAILURE_DURATION_S)
         shell(context.cluster, victim.node, f"nft flush chain {NFT_TABLE} forward")
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:

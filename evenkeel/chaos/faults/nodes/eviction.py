@@ -5,8 +5,7 @@ The drain of chaostoolkit-kubernetes is not used, because it gives up at the fir
 
 from __future__ import annotations
 
-import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from http import HTTPStatus
 
 from evenkeel.base.timing.waiting import attempts
@@ -48,13 +47,7 @@ def evictable(rest: Rest, node: str) -> list[Pod]:
     ]
 
 
-def evict_all(
-    rest: Rest,
-    node: str,
-    timeout_s: float,
-    clock: Callable[[], float] = time.monotonic,
-    sleep: Callable[[float], None] = time.sleep,
-) -> None:
+def evict_all(rest: Rest, node: str, timeout_s: float) -> None:
     """Evict every evictable pod of a node, and wait until the last one is gone.
 
     An eviction is retried if a budget rejects it with 429 or the API server does not respond.
@@ -67,7 +60,7 @@ def evict_all(
     status_by_uid: dict[str, str] = {}
     list_error = None
     remaining: Sequence[Pod] = ()
-    for _ in attempts(timeout_s, RETRY_INTERVAL_S, clock, sleep):
+    for _ in attempts(timeout_s, RETRY_INTERVAL_S):
         try:
             remaining = evictable(rest, node)
         except RestError as error:

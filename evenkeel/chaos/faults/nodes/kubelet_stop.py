@@ -6,8 +6,7 @@ termination of the old pods when the kubelet returns.
 
 from __future__ import annotations
 
-import time
-
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, replacements
@@ -100,7 +99,7 @@ def _lease_state(context: ExperimentContext, node: str) -> str:
     """
     try:
         before = context.lease(node, NODE_LEASE_NAMESPACE)
-        time.sleep((before.spec.lease_duration_seconds or 40) / 2)
+        clock.sleep((before.spec.lease_duration_seconds or 40) / 2)
         after = context.lease(node, NODE_LEASE_NAMESPACE)
     except RestError as error:
         if error.status != 404 or any(listed.name == node for listed in context.nodes()):

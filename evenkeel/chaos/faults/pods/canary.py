@@ -6,10 +6,10 @@ A new pod may differ from the running ones although the template is the same, as
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Callable, Collection
 
 from evenkeel.base import progress
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.container_starts import until_liveness_verdict_s
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -25,7 +25,7 @@ NODE_PERMISSIONS = (Permission("create", "pods/eviction"), Permission("list", "p
 HEALTHY_S = 20
 MAX_HEALTHY_S = 100
 POLL_S = 0.5
-STARTED = time.time()  # an older pod shows nothing about the pods that would start now
+STARTED = clock.unix_time()  # an older pod shows nothing about the pods that would start now
 
 
 def has_succeeded(context: ExperimentContext) -> bool:
@@ -84,7 +84,7 @@ def watch(
     at a crash beyond its `restarts`.
     """
     progress.report(f"waiting until a new pod of {context.app} has stayed healthy")
-    deadline = time.monotonic() + timeout_s
+    deadline = clock.now() + timeout_s
     ready_since: dict[str, float] = {}
     for attempt in attempts(timeout_s + MAX_HEALTHY_S, POLL_S):
         context.checkpoint()
@@ -92,11 +92,11 @@ def watch(
         new = [pod for pod in pods if pod.metadata.uid not in old]
         recovered = {pod.metadata.uid for pod in new if pod.ready and pod.restarts <= restarts}
         crashes.raise_if_crashed(context.rest, pods, {*old, *recovered})
-        since = time.monotonic() - (ready_s if attempt == 1 else 0.0)
+        since = clock.now() - (ready_s if attempt == 1 else 0.0)
         ready_since = {uid: ready_since.get(uid, since) for uid in recovered}
-        if any(time.monotonic() - ready_since.get(pod.metadata.uid, math.inf) >= trial_s(pod) for pod in new):
+        if any(clock.now() - ready_since.get(pod.metadata.uid, math.inf) >= trial_s(pod) for pod in new):
             return True
-        if not is_expected() or (not ready_since and time.monotonic() > deadline):
+        if not is_expected() or (not ready_since and clock.now() > deadline):
             break
     return False
 
@@ -108,7 +108,7 @@ def has_stayed_healthy(pod: Pod) -> bool:
 
 def trial_s(pod: Pod) -> float:
     """Return how long a Ready pod must stay so: until a liveness probe that fails would have restarted it."""
-    return min(max(HEALTHY_S, until_liveness_verdict_s(pod, time.time() - _ready_s(pod))), MAX_HEALTHY_S)
+    return min(max(HEALTHY_S, until_liveness_verdict_s(pod, clock.unix_time() - _ready_s(pod))), MAX_HEALTHY_S)
 
 
 def _is_older_than_run(pod: Pod) -> bool:
@@ -119,4 +119,4 @@ def _is_older_than_run(pod: Pod) -> bool:
 def _ready_s(pod: Pod) -> float:
     ready = pod.status.condition("Ready")
     since = ready.last_transition_time if ready else None
-    return max(0.0, time.time() - parse_timestamp(since)) if since else math.inf
+    return max(0.0, clock.unix_time() - parse_timestamp(since)) if since else math.inf

@@ -6,8 +6,7 @@ whose gate is closed still responds, which exposes traffic that should no longer
 
 from __future__ import annotations
 
-import time
-
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -114,7 +113,7 @@ class EndpointLoss(Fault):
             return
         endpoints.set_readiness_gate(context.rest, pod, ready=False)
         _wait_for_removal(context, victim.name, pod)
-        time.sleep(UNREADY_DURATION_S)
+        clock.sleep(UNREADY_DURATION_S)
         endpoints.set_readiness_gate(context.rest, pod, ready=True)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:

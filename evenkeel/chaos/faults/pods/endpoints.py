@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Mapping, Sequence
 from itertools import groupby
 from pathlib import Path
@@ -10,6 +9,7 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -131,7 +131,7 @@ def service_poller(context: ExperimentContext) -> Poller:
     """Return a poller that records a `ServicePoll` each time, and opens the readiness gates of replacement pods."""
 
     def poll() -> Mapping[str, Any]:
-        began = time.monotonic()
+        began = clock.now()
         pods = service_pods(context)
         if not pods:
             return {SERVICE_OBSERVATION_KEY: None}

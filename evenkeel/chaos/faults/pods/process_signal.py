@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
+from evenkeel.base.timing import clock
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.context.aim import NamedPod
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -120,7 +120,7 @@ class HitContainer:
         If the receiver still runs, that time starts at the injection, and is at least the pod's grace period for a
         shutdown signal. If only the receiver has ended, the main process gets `REACTION_S` from then on to exit.
         """
-        now = time.monotonic()
+        now = clock.now()
         processes = self.processes(observation.context)
         # If the main process has exited, the pod may still look Ready. Wait until the kubelet reports a new container.
         if not _find(self.main, processes):

@@ -6,9 +6,9 @@ A fixed timeout for the whole rollback would be too short for a workload with ma
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Iterator
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.safety.rollback import RollbackError
 
@@ -20,19 +20,19 @@ class RollbackProgress:
 
     def __init__(self) -> None:
         self._fewest = math.inf
-        self._progressed = time.monotonic()
+        self._progressed = clock.now()
 
     def attempts(self, every_s: float) -> Iterator[int]:
         """Yield every `every_s` seconds, and stop once `note` has seen no progress for `POD_TIMEOUT_S`."""
         for number in attempts(math.inf, every_s):
             yield number
-            if time.monotonic() - self._progressed > POD_TIMEOUT_S:
+            if clock.now() - self._progressed > POD_TIMEOUT_S:
                 return
 
     def note(self, remaining: int) -> None:
         """Note how many pods of the test revision there are now."""
         if remaining < self._fewest:
-            self._fewest, self._progressed = remaining, time.monotonic()
+            self._fewest, self._progressed = remaining, clock.now()
 
     def stalled(self, name: str) -> RollbackError:
         """Return the error for a workload that has replaced no pod for `POD_TIMEOUT_S`."""

@@ -7,7 +7,6 @@ The rollback, which is probed too, leaves no trace of either.
 from __future__ import annotations
 
 import secrets
-import time
 import zlib
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
@@ -16,6 +15,7 @@ from typing import Any, TypeVar
 
 from msgspec.structs import replace
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.aim import NamedWorkloads
@@ -278,7 +278,7 @@ def _roll_out(context: ExperimentContext, victim: Victim) -> None:
     templates.change(context.rest, app, edit)
     if victim.target == ROLLBACK_TARGET:
         _wait_for_first_pod(context)
-        time.sleep(ROLLBACK_DELAY_S)
+        clock.sleep(ROLLBACK_DELAY_S)
         revisions.revert_template(context.rest, app, victim.tag, probes)
         if app.kind == application.STATEFUL_SET:
             # A StatefulSet waits forever for a pod that is never Ready, so such pods must be deleted.

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import time
-
+from evenkeel.base.timing import clock
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.generator import fitted_rates
@@ -36,13 +35,13 @@ class ManualScaling(LoadScenario):
         subject = context.deploy(deployment, service)
         [rate] = fitted_rates(REQUESTS_PER_S)
         context.start_traffic(subject.deployment, LoadTraffic(host=context.node_port_url(), peak=rate, hold=90))
-        time.sleep(4)
+        clock.sleep(4)
         context.mark("load", f"{rate} requests a second")
         for size in (SCALED_REPLICAS, INITIAL_REPLICAS):
             context.scale(subject, size)
             context.wait_ready(subject, size)
             context.mark("ready", f"{size} pods Ready")
-            time.sleep(3)
+            clock.sleep(3)
         context.mark("ended", "the load ends")
 
     def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-import time
-
 import urllib3
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.load import keda, metrics_adapter
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
@@ -101,4 +100,4 @@ def _consume_memory(context: LoadContext) -> None:
     url = f"{context.node_port_url()}/ConsumeMem?megabytes={MEMORY_LOAD_MB}&durationSec={MEMORY_LOAD_DURATION_S}"
     context.wait("the pod accepts the request to use memory", lambda: pool.request("POST", url).status == 200, 20, 0.5)
     context.mark("load", f"{MEMORY_LOAD_MB} MB for {MEMORY_LOAD_DURATION_S} s, target 100 MB per pod")
-    time.sleep(MEMORY_LOAD_DURATION_S)
+    clock.sleep(MEMORY_LOAD_DURATION_S)

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Sequence
 
 from msgspec.structs import replace
 
 from evenkeel.base.cpus import usable_cpus
+from evenkeel.base.timing import clock
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.generator import affordable_rate
@@ -60,7 +60,7 @@ class Overload(LoadScenario):
         # The other requests last until they are stopped, so that no Locust starts or ends during the flood.
         steady = LoadTraffic(host=context.node_port_url(), peak=CORE_RATE, hold=MAX_DURATION_S)
         core = context.start_traffic(SERVICE, replace(steady, parameters={"path": "/core /core /list"}))
-        time.sleep(BASELINE_DURATION_S)
+        clock.sleep(BASELINE_DURATION_S)
         rate = flood_rate(REPLICAS * float(quantity(limits["cpu"])), usable_cpus(), core.seconds()[1:])
         fragile = replace(steady, peak=FRAGILE_RATE, per_user=2, parameters={"path": "/fragile"})
         context.start_traffic(FRAGILE_TRAFFIC_NAME, fragile)
@@ -68,7 +68,7 @@ class Overload(LoadScenario):
         flood = context.start_traffic(BULK_TRAFFIC_NAME, bulk)
         began = context.mark("load", f"{rate} bulk requests a second", at=flood.seconds()[0].t)
         flood.wait()
-        context.mark("ended", f"the flood, after {time.monotonic() - began:.0f} s")
+        context.mark("ended", f"the flood, after {clock.now() - began:.0f} s")
         core.stop()
         pods = context.rest.items(resource_path("pods", context.namespace), Pod, {"labelSelector": f"app={SERVICE}"})
         context.values["restarts"] = sum(pod.restarts for pod in pods)

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import time
 from typing import Any
 
 from evenkeel.base.confidentiality import private_files
+from evenkeel.base.timing import clock
 from evenkeel.chaos.load import operations
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
@@ -59,7 +59,7 @@ class Retries(LoadScenario):
         # grace period, and so finishes its requests.
         crash = ("F-02", "any") if context.can_inject("F-02") else ("F-01", "kill")
         for number, app in enumerate((ORDERS_SERVICE, GATEWAY_SERVICE, ORDERS_SERVICE, ORDERS_SERVICE)):
-            time.sleep(max(0.0, began + 1 + 3 * number - time.monotonic()))
+            clock.sleep(max(0.0, began + 1 + 3 * number - clock.now()))
             _wait_ready(context, app)
             with context.injected(*crash, app):
                 pass
@@ -68,7 +68,7 @@ class Retries(LoadScenario):
         # F-04 cuts the power of a worker node.
         if context.variant == "idempotent" and context.can_inject("F-04"):
             with context.injected("F-04", "worker", ORDERS_SERVICE):
-                time.sleep(NODE_OFF_S)
+                clock.sleep(NODE_OFF_S)
         locust.stop(grace_s=3 * RETRY_TIMEOUT_S)  # an order enters the ledger only after its last attempt
         context.mark("ended", "the last client has finished")
         # The service stores each order as a ConfigMap. Compare those with the ledger, the clients' record of their

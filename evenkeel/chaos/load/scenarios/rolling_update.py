@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import time
 from typing import Any
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.generator import fitted_rates
@@ -46,20 +46,20 @@ class RollingUpdate(LoadScenario):
         subject = context.deploy(deployment, service, every_s=0.25, rollout=True)
         [rate] = fitted_rates(REQUESTS_PER_S)
         context.start_traffic(subject.deployment, LoadTraffic(host=context.node_port_url(), peak=rate, hold=240))
-        time.sleep(3)
+        clock.sleep(3)
         context.mark("load", f"{rate} requests a second")
         _complete_rollout(context, subject, "update", _version_patch("2"))
         if context.variant == "reference":
             _complete_rollout(context, subject, "restart", _version_patch("2, restarted"))
             _start_rollout(context, subject, "overlapping: update to version 3", _version_patch("3"))
-            time.sleep(1.0)
+            clock.sleep(1.0)
             _complete_rollout(context, subject, "overlapping: update to version 4", _version_patch("4"))
             container = deployment["spec"]["template"]["spec"]["containers"][0]
             # netexec returns 404 for no path, so the probe uses a closed port
             unready = {**container, "readinessProbe": {"tcpSocket": {"port": 9}, "periodSeconds": 1}}
             for description, bad in zip(BAD_VERSIONS, ({**container, "image": MISSING_IMAGE}, unready), strict=True):
                 _start_rollout(context, subject, description, _container_patch(bad))
-                time.sleep(BAD_VERSION_WAIT_S)
+                clock.sleep(BAD_VERSION_WAIT_S)
                 _complete_rollout(context, subject, f"back from {description}", _container_patch(container))
         context.mark("ended", "the load ends")
 
@@ -95,7 +95,7 @@ def _complete_rollout(
     _start_rollout(context, subject, description, patch)
     context.wait_ready(subject, REPLICAS)
     context.mark("ready", f"{description}: complete")
-    time.sleep(SETTLE_S)
+    clock.sleep(SETTLE_S)
 
 
 def _version_patch(text: str) -> dict[str, Any]:

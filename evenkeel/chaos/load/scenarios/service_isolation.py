@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import time
-
+from evenkeel.base.timing import clock
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.generator import fitted_rates
@@ -39,7 +38,7 @@ class ServiceIsolation(LoadScenario):
         context.start_traffic(
             NEIGHBOUR_SERVICE, LoadTraffic(host=context.node_port_url(1), peak=neighbour_rate, hold=180)
         )
-        time.sleep(4)
+        clock.sleep(4)
         context.mark("load", f"{rate} requests a second at the service, {neighbour_rate} at its neighbour")
         context.scale(subject, SCALED_REPLICAS)
         context.wait_ready(subject, SCALED_REPLICAS)
@@ -52,7 +51,7 @@ class ServiceIsolation(LoadScenario):
         context.mark("ready", "released: complete")
         context.scale(subject, REPLICAS)
         context.wait_ready(subject, REPLICAS)
-        time.sleep(2)
+        clock.sleep(2)
         context.mark("ended", "the load ends")
 
     def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:

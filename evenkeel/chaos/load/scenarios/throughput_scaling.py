@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import time
-
+from evenkeel.base.timing import clock
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.recording import LoadRecording
@@ -82,10 +81,10 @@ class ThroughputScaling(LoadScenario):
 
 def _measure(context: LoadContext, size: str, description: str) -> None:
     """Let the load settle, and then record the start and the end of a measurement under the name `size`."""
-    time.sleep(SETTLE_S)
+    clock.sleep(SETTLE_S)
     context.values[f"{size}_from"] = context.mark("acted", f"measuring {description}")
-    time.sleep(MEASUREMENT_S)
-    context.values[f"{size}_to"] = time.monotonic()
+    clock.sleep(MEASUREMENT_S)
+    context.values[f"{size}_to"] = clock.now()
 
 
 def _throughput(recording: LoadRecording, size: str) -> float:

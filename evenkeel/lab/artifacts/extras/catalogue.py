@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.kube.artifacts.tools import ArtifactError
+from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.lab.artifacts.extras import envoy, evenkeel, haproxy, keda, locust
 from evenkeel.lab.artifacts.extras.extra import ExtraImage
 

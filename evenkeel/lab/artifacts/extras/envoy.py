@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from evenkeel.kube.artifacts import pypi
-from evenkeel.kube.artifacts.tools import ArtifactError, Progress
+from evenkeel.artifacts import pypi
+from evenkeel.artifacts.tools import ArtifactError, Progress
 from evenkeel.kube.clusters import versions
 from evenkeel.lab.artifacts.artifacts import Artifacts
 from evenkeel.lab.artifacts.extras import program

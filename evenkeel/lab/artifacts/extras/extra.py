@@ -8,10 +8,10 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.kube.artifacts import binaries
-from evenkeel.kube.artifacts.cache import cache_root, ensure_entry_with_lock, key
-from evenkeel.kube.artifacts.products import Product
-from evenkeel.kube.artifacts.tools import Progress, architecture
+from evenkeel.artifacts import binaries
+from evenkeel.artifacts.cache import cache_root, ensure_entry_with_lock, key
+from evenkeel.artifacts.products import Product
+from evenkeel.artifacts.tools import Progress, architecture
 from evenkeel.lab.artifacts import dockersave
 from evenkeel.lab.artifacts.artifacts import Artifacts
 from evenkeel.lab.artifacts.dockersave import File, Recipe

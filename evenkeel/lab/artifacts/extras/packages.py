@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping, Sequence
 from inspect import getsource
 from pathlib import Path
 
-from evenkeel.kube.artifacts.tools import Progress, run_tool
+from evenkeel.artifacts.tools import Progress, run_tool
 from evenkeel.lab.artifacts import debian
 from evenkeel.lab.artifacts.artifacts import Artifacts
 from evenkeel.lab.artifacts.dockersave import ETC, PATH, File, Recipe

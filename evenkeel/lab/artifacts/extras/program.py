@@ -7,10 +7,10 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.kube.artifacts import binaries
-from evenkeel.kube.artifacts.conda import Package
-from evenkeel.kube.artifacts.products import Product
-from evenkeel.kube.artifacts.tools import Progress
+from evenkeel.artifacts import binaries
+from evenkeel.artifacts.conda import Package
+from evenkeel.artifacts.products import Product
+from evenkeel.artifacts.tools import Progress
 from evenkeel.lab.artifacts.artifacts import Artifacts
 from evenkeel.lab.artifacts.dockersave import NOBODY, File, Recipe
 from evenkeel.lab.artifacts.extras import packages

@@ -16,7 +16,7 @@ from collections.abc import Callable, Sequence
 from importlib import metadata
 from pathlib import Path
 
-from evenkeel.kube.artifacts.tools import Progress
+from evenkeel.artifacts.tools import Progress
 from evenkeel.lab.artifacts.artifacts import Artifacts
 from evenkeel.lab.artifacts.dockersave import NOBODY, PATH, TMP, File, Recipe
 from evenkeel.lab.artifacts.extras.extra import ExtraImage

@@ -9,7 +9,7 @@ from typing import Protocol
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import acknowledged_writes
 from evenkeel.chaos.clients.data.workload import DataWorkload
-from evenkeel.chaos.history.fault_times import Clock, FaultTimes
+from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.writes import DataWrites
 from tests.chaos.clients.data.servers import TIMEOUT_S, Link
@@ -21,7 +21,7 @@ class Summary:
     """The verdict on some writes, and their counts. By default, they need not span a fault."""
 
     def __init__(self, data: DataWrites, injected: float = NEVER, healed: float = -NEVER) -> None:
-        check = acknowledged_writes.of_data(data, FaultTimes(injected=injected, rollback_finished=healed), Clock(0))
+        check = acknowledged_writes.of_data(data, FaultTimes(injected=injected, rollback_finished=healed), WallClock(0))
         self.verdict, self.message = check.verdict, check.message
         found = acknowledged_writes.violations(data.by_writer(), data.stored or (), data.refused)
         self.anomaly_counts = {violation: len(numbers) for violation, numbers in found.items()}

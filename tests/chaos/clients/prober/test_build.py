@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.inside import build
-from evenkeel.kube.artifacts.tools import ArtifactError
 
 pytestmark = pytest.mark.integration
 

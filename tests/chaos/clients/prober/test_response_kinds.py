@@ -20,7 +20,7 @@ from evenkeel.chaos.clients.prober.config import Config, Target
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample, by_target, throttled
 from evenkeel.chaos.clients.probes import health, served
-from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.model.impact.outage_limit import OutageLimit
 from tests.chaos.clients.prober.test_inside import KEY, Server
@@ -98,7 +98,7 @@ def test_a_short_pause_within_a_generous_limit_is_no_pass():
     outcomes = [ProbeOutcome.OK] * 20 + [ProbeOutcome.THROTTLED] * 10 + [ProbeOutcome.OK] * 20
     samples = [Sample.of("web", seq, seq / 10, seq / 10, seq / 10, outcome) for seq, outcome in enumerate(outcomes)]
     measured = compute_outage(samples, web.interval_s)
-    result = evaluate_outage(web, measured, OutageLimit(60), Clock().format_timestamp, stops=False, cut_short=False)
+    result = evaluate_outage(web, measured, OutageLimit(60), WallClock().format_timestamp, stops=False, cut_short=False)
     assert (result.verdict, result.failed) == ("unknown", 0)
     assert "status 429" in result.reason
     assert "`rate`" in result.reason

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.kube.artifacts.products import ETCD
+from evenkeel.artifacts.products import ETCD
 from tests.chaos.faults.etcd.local_etcd import LocalEtcd
 
 

@@ -22,7 +22,7 @@ from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, Observation, ObservedRequest, period_of, results
 from evenkeel.chaos.history.cluster_history import ClusterHistory, Seen
-from evenkeel.chaos.history.fault_times import Clock
+from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
@@ -118,7 +118,7 @@ class Story:
             disruptions=disruptions,
             rows={WEB.name: WEB, DB.name: DB},
             policy=profile.load(),
-            clock=Clock(0),
+            clock=WallClock(0),
         )
         return results(observation)
 

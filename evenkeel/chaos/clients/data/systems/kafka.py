@@ -7,10 +7,10 @@ start with `topic.` configure the topic, as in `topic.min.insync.replicas`.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from typing import Any
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.data.system import (
     TIMEOUT_S,
     WRITERS,
@@ -88,9 +88,9 @@ class Kafka(System):
         self._producer.produce(
             self._name, str(number), partition=number % WRITERS, on_delivery=lambda error, _: reports.append(error)
         )
-        deadline = time.monotonic() + TIMEOUT_S
+        deadline = clock.now() + TIMEOUT_S
         while not reports:
-            if time.monotonic() > deadline:
+            if clock.now() > deadline:
                 raise TimeoutError(f"Kafka sent no response within {TIMEOUT_S:g} s")
             self._producer.poll(0.1)
         if reports[0] is not None:

@@ -7,11 +7,11 @@ store's index.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.data.system import (
     TIMEOUT_S,
     DataError,
@@ -89,12 +89,12 @@ class S3(System):
 
     def stored_writes(self) -> Iterator[int]:
         """Yield the writes in key order, the only order that S3 keeps. Failed reads are retried for one timeout."""
-        retry_deadline = time.monotonic() + TIMEOUT_S
+        retry_deadline = clock.now() + TIMEOUT_S
         with ThreadPoolExecutor(MAX_PARALLEL_REQUESTS) as pool:
             for keys in self._list_keys():
                 intact = dict(zip(keys, pool.map(self._is_intact, keys), strict=True))
-                while None in intact.values() and time.monotonic() < retry_deadline:
-                    time.sleep(RETRY_INTERVAL_S)
+                while None in intact.values() and clock.now() < retry_deadline:
+                    clock.sleep(RETRY_INTERVAL_S)
                     failed = [key for key, is_intact in intact.items() if is_intact is None]
                     intact.update(zip(failed, pool.map(self._is_intact, failed), strict=True))
                 yield from (int(key[-12:]) for key in keys if intact[key])

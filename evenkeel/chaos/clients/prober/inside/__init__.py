@@ -13,13 +13,13 @@ from urllib.parse import urlsplit
 import h11
 import msgspec
 
+from evenkeel.artifacts import cache, pypi
+from evenkeel.artifacts.tools import ArtifactError, Progress
 from evenkeel.chaos.clients.prober import grpc, http
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import build
 from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome, Sample
 from evenkeel.chaos.clients.prober.transport import parse_address
-from evenkeel.kube.artifacts import cache, pypi
-from evenkeel.kube.artifacts.tools import ArtifactError, Progress
 
 INTERVAL_S = 0.1  # between log lines, and the minimum between probes; as in prober.c
 MAX_EXPECTED_BYTES = 255

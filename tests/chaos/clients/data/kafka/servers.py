@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel.artifacts.cache import atomic_directory, cache_root, key
 from evenkeel.base.ports import free_ports
-from evenkeel.kube.artifacts.cache import atomic_directory, cache_root, key
 from evenkeel.lab.artifacts import java
 from tests.chaos.clients.data.servers import Link, Server
 

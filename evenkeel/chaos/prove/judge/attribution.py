@@ -1,0 +1,65 @@
+"""Marks the failures in a fault's result that a weakness accounts for, so that the report shows each only once.
+
+A `trial` is the record of one fault, and a sighting is a weakness as that fault has shown it. In this module, a
+`Target` is the report's entry for one client.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.measurement import TRAFFIC_KIND
+from evenkeel.base.result.plan import Stage, WeaknessKind
+from evenkeel.chaos.checks.summary import Conclusion
+from evenkeel.chaos.prove.judge import coverage
+from evenkeel.chaos.prove.judge.trial import Sighting, Trial
+from evenkeel.chaos.result import FAIL, PASS, Target
+
+_UNHEALTHY = {WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS}  # their back-off outlasts the fault
+
+
+def with_explanations(shown: Conclusion, trial: Trial, sightings: Collection[Sighting]) -> Conclusion:
+    """Return the conclusion `shown`, in which the failures that `sightings` account for are marked.
+
+    If the fault has no proof because none of its targets made a call that it could disturb, the conclusion is marked as
+    not applicable instead.
+    """
+    if not shown.record.proven and len(trial.unused) == len(trial.fault.targets):
+        return shown.with_facts(not_applicable=coverage.NO_LOOKUP if trial.fault.kind is Stage.DNS else coverage.UNUSED)
+    damage_outlasts_fault = any(sighting.weakness.kind in _UNHEALTHY or sighting.lasts for sighting in sightings)
+    targets = [_with_service(target, trial, sightings) for target in shown.measured.targets]
+    targets = [replace(target, shows_weakness=_shows_weakness(target, sightings)) for target in targets]
+    shown = replace(shown, measured=replace(shown.measured, targets=targets))
+    was_rolled_back = shown.measured.healed is not None
+    return shown.with_facts(
+        has_explained_outages=bool(sightings), has_explained_health=damage_outlasts_fault and was_rolled_back
+    )
+
+
+def _witnesses(sightings: Collection[Sighting]) -> set[tuple[str, str]]:
+    """Return a pair (name of the client, service that it called) for each client that has shown a weakness."""
+    return {(seen.requests.name, seen.requests.service or seen.weakness.service) for seen in sightings if seen.requests}
+
+
+def _with_service(target: Target, trial: Trial, sightings: Collection[Sighting]) -> Target:
+    """Return the result of a journey or Locust request with its `service` set, if only one service fits.
+
+    The candidates are the services in which this client has shown a weakness, or else those that the fault tested. The
+    result of any other kind of client is returned unchanged.
+    """
+    called = {service for name, service in _witnesses(sightings) if name == target.name}
+    candidates = called or {subject.service for subject in trial.fault.subjects if target.verdict in (PASS, FAIL)}
+    return replace(target, service=min(candidates)) if target.kind == TRAFFIC_KIND and len(candidates) == 1 else target
+
+
+def _shows_weakness(target: Target, sightings: Collection[Sighting]) -> bool:
+    """Return whether a sighting accounts for the failures of this client.
+
+    A sighting names only one client, but other clients of the same service fail for the same reason.
+    """
+    return any(
+        name == target.name or (target.failed > 0 and service == target.service)
+        for name, service in _witnesses(sightings)
+    )

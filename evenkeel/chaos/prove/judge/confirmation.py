@@ -1,0 +1,249 @@
+"""Decides when a sighting counts as a weakness: usually once its fault has been repeated, and has shown it again.
+
+A sighting is a weakness as one fault has shown it. A subject is one test of the plan. A shared fault hits several
+targets at once, and a sighting's `rivals` are those other targets that may have caused it.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.plan import ADVICE, Invariant, Subject, Untested, Weakness, WeaknessKind
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.prove.judge.lost_work import Losses
+from evenkeel.chaos.prove.judge.trial import Sighting
+from evenkeel.chaos.prove.plan.model import Application, own_target
+from evenkeel.chaos.prove.plan.scenarios import DNS, NODE
+from evenkeel.chaos.result import PASS, UNKNOWN, Verdict
+
+NOT_REPEATED = "it did not repeat"
+_CAUSES_WITH_SYMPTOMS = {
+    (WeaknessKind.READY_TOO_EARLY, WeaknessKind.FAILED_REQUESTS),
+    (WeaknessKind.CUT_AT_SHUTDOWN, WeaknessKind.FAILED_REQUESTS),
+    (WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS),
+    (WeaknessKind.COUPLED_READINESS, WeaknessKind.NOT_ISOLATED),
+    (WeaknessKind.SLOW_FALLBACK, WeaknessKind.NOT_ISOLATED),
+    (WeaknessKind.MISSING_TIMEOUT, WeaknessKind.NOT_ISOLATED),
+    (WeaknessKind.MISSING_TIMEOUT, WeaknessKind.NO_RECOVERY),
+}
+
+
+@dataclass
+class Weaknesses:
+    """The confirmed and the suspected weaknesses of a run so far.
+
+    `complete` is called when a sighting is confirmed. It returns the weakness to record, usually with a generated test.
+    """
+
+    complete: Callable[[Application, Sighting], Weakness] = lambda _, sighting: sighting.weakness
+    confirmed: list[Weakness] = field(default_factory=list)
+    suspected: dict[Subject, list[Sighting]] = field(default_factory=dict)  # their faults are to be repeated
+    alone: set[Subject] = field(default_factory=set)  # subjects that must not share a fault with other targets
+    losses: Losses = field(default_factory=Losses)
+    _unconfirmed: list[Weakness] = field(default_factory=list)
+    # By the index of a shared fault, those of its targets that showed nothing when they were hit alone.
+    _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))
+
+    def merged(self) -> list[Weakness]:
+        """Return the confirmed weaknesses, after merging those that report the same lost work."""
+        return self.losses.merged(self.confirmed)
+
+    def unconfirmed(self, untested: Iterable[Untested] = ()) -> list[Weakness]:
+        """Return the weaknesses that were seen but not confirmed, each with the reason as its `doubt`.
+
+        `untested` says why a fault was not repeated. A weakness is left out if a confirmed one is the same or explains
+        it.
+        """
+        reasons = {omitted.subject: omitted.reason for omitted in untested}
+        waiting = [
+            replace(sighting.weakness, doubt=f"it was not repeated: {reasons.get(subject, 'the run ended')}")
+            for subject, sightings in self.suspected.items()
+            for sighting in sightings
+        ]
+        return [
+            weakness
+            for weakness in (*self._unconfirmed, *waiting)
+            if self.known(weakness) is None
+            if not self.is_explained(weakness, by=self.confirmed)
+        ]
+
+    def is_explained(self, weakness: Weakness, *, by: Iterable[Weakness]) -> bool:
+        """Return whether `weakness` is lost work for which a caller's weakness in `by` already accounts."""
+        return any(self.losses.explains(other, weakness) for other in by)
+
+    def known(self, weakness: Weakness) -> Weakness | None:
+        """Return the confirmed weakness that is the same as this one."""
+        return next((confirmed for confirmed in self.confirmed if _is_same(confirmed, weakness)), None)
+
+    def add(self, application: Application, sighting: Sighting, *, latest: int, may_repeat: bool) -> None:
+        """Record a sighting: merge it into a known weakness, confirm it, or ask for its fault to be repeated alone.
+
+        A sighting is a weakness as one fault has shown it. It is confirmed at once if no restart has cured its damage,
+        if it needs no repetition and no other target of the same fault (its `rivals`) may be to blame, if the user has
+        accepted it, or if an earlier fault did the same lasting damage.
+
+        `latest` is the index of the latest fault. If the sighting needs a repetition and `may_repeat` is false, the
+        sighting stays unconfirmed.
+        """
+        sighting = with_acceptance(application, _with_experiments(sighting, sighting.weakness.experiments or [latest]))
+        weakness = sighting.weakness
+        if known := self.known(weakness):
+            known.experiments[:] = sorted({*known.experiments, *weakness.experiments})
+            for scenario, seconds in weakness.outages.items():
+                if weakness.outage_s(scenario) >= known.outage_s(scenario):
+                    known.outages[scenario] = seconds
+        elif weakness.is_incurable:
+            self._confirm_incurable(application, sighting)
+        elif _needs_no_repetition(sighting) and not sighting.rivals:
+            self._confirm(application, sighting)
+        elif weakness.is_excused:
+            # The user already knows this weakness. A repetition that missed it would only make the result uncertain.
+            self._confirm(application, sighting)
+        elif earlier := self._earlier_damage(sighting):
+            self._confirm(application, _as_intermittent(sighting, earlier))
+        elif may_repeat:
+            self.suspected.setdefault(sighting.subject, []).append(sighting)
+            self.alone.add(sighting.subject)
+        else:
+            self._unconfirmed.append(replace(weakness, doubt="only the last repetition showed it"))
+
+    def compare_repetition(
+        self, application: Application, subject: Subject, seen: Sequence[Sighting], omission: Untested | None
+    ) -> list[Verdict]:
+        """Compare the suspected weaknesses of a subject with the sightings (`seen`) of its repeated fault.
+
+        A subject is one test of the plan, and a sighting is a weakness as one fault has shown it. A suspicion that is
+        seen again is confirmed. The others are dropped. `omission` says why the repetition has not tested the subject,
+        if that is so.
+
+        Return a verdict for each dropped suspicion, unless the first fault hit several targets and another of them (a
+        rival) may have caused it. The verdict is PASS if the weakness is already confirmed by another fault, and
+        otherwise UNKNOWN.
+        """
+        verdicts = []
+        for earlier in self.suspected.pop(subject, []):
+            again = next((sighting for sighting in seen if _is_same(sighting.weakness, earlier.weakness)), None)
+            if again is None and omission is None and self._rival_may_explain(earlier, is_clear=not seen):
+                continue
+            if again is None:
+                doubt = f"its repetition showed nothing, because {omission.reason}" if omission else NOT_REPEATED
+                self._unconfirmed.append(replace(earlier.weakness, doubt=doubt))
+                verdicts.append(UNKNOWN if self.known(earlier.weakness) is None else PASS)
+            elif self.known(earlier.weakness) is None:
+                is_symptom = (earlier.weakness.kind, again.weakness.kind) in _CAUSES_WITH_SYMPTOMS
+                # Keep the earlier sighting if it named the cause, and the repetition showed only the symptom.
+                best = earlier if is_symptom and not earlier.rivals else again
+                best = dataclasses.replace(best, watch_s=earlier.watch_s, hold_s=max(earlier.hold_s, again.hold_s))
+                self._confirm(application, _with_experiments(best, earlier.weakness.experiments))
+        return verdicts
+
+    def give_up(self, subject: Subject, doubt: str) -> None:
+        """Leave the suspicions about a subject unconfirmed, because its fault can't be repeated."""
+        self._unconfirmed += [replace(sighting.weakness, doubt=doubt) for sighting in self.suspected.pop(subject, [])]
+
+    def _earlier_damage(self, sighting: Sighting) -> Weakness | None:
+        """Return the same lasting damage from an earlier fault, whose own repetition did not confirm it.
+
+        Failed requests are not confirmed in this way, because two shared faults may each have slowed the cluster down.
+        """
+        if sighting.rivals or sighting.weakness.invariant not in (Invariant.RECOVERY, Invariant.INTEGRITY):
+            return None
+        return next((earlier for earlier in self._unconfirmed if _is_same(earlier, sighting.weakness)), None)
+
+    def _confirm(self, application: Application, sighting: Sighting) -> None:
+        """Record a sighting as a confirmed weakness."""
+        self.confirmed.append(self.complete(application, sighting))
+        if sighting.requests is not None and sighting.requests.is_users and not sighting.requests.entries:
+            # The client is the user's own code, and it is unknown which services it calls. Its failures would put all
+            # targets of a shared fault under suspicion. So later faults on the weak service, and on the target that
+            # showed the weakness, are not shared. A target is a service or `caller=dependency`.
+            hit = sighting.weakness.service, own_target(sighting.subject)
+            self.alone |= {
+                subject for subject in application.subjects() if own_target(subject).partition("=")[0] in hit
+            }
+
+    def _confirm_incurable(self, application: Application, sighting: Sighting) -> None:
+        """Confirm damage that no restart has cured.
+
+        Its fault can't be repeated on a service that is still broken, so the evidence names every target of that fault
+        that may be the cause.
+        """
+        if sighting.rivals:
+            rivals = join_truncated(sorted(rival.replace("=", " -> ") for rival in sighting.rivals))
+            text = f"{sighting.weakness.evidence}; the same fault also hit {rivals}, which may be the cause instead"
+            sighting = dataclasses.replace(sighting, weakness=replace(sighting.weakness, evidence=text))
+        self._confirm(application, sighting)
+
+    def _rival_may_explain(self, earlier: Sighting, *, is_clear: bool) -> bool:
+        """Return whether another target of a shared fault may have caused a sighting that did not repeat.
+
+        `is_clear` says that the sighting's own target showed nothing when it was hit alone, which is remembered. Once
+        that is true of all targets of the fault, none of them explains the sighting.
+        """
+        cleared = self._cleared[earlier.weakness.experiments[0]]
+        # `cleared` has the targets of the original fault that have shown nothing when they were hit alone.
+        if is_clear:
+            cleared.add(own_target(earlier.subject))
+        return bool(earlier.rivals) and not (is_clear and earlier.rivals <= cleared)
+
+
+def with_acceptance(application: Application, sighting: Sighting) -> Sighting:
+    """Return the sighting with the baseline entry or the policy that accepts its weakness, if there is one."""
+    weakness, labels = sighting.weakness, application.services[sighting.weakness.service].labels
+    accepted_by = weakness.accepted_by or application.acceptance.of_weakness(weakness, labels)
+    if sighting.is_advice and application.acceptance.accepts_advice:
+        accepted_by = accepted_by or ADVICE
+    return dataclasses.replace(sighting, weakness=replace(weakness, accepted_by=accepted_by))
+
+
+def _as_intermittent(sighting: Sighting, earlier: Weakness) -> Sighting:
+    """Return the sighting merged with an `earlier` one, and marked as not happening in every fault."""
+    weakness = replace(
+        sighting.weakness,
+        experiments=sorted({*earlier.experiments, *sighting.weakness.experiments}),
+        evidence=f"{sighting.weakness.evidence}; it does not happen in every such fault",
+    )
+    return dataclasses.replace(sighting, weakness=weakness, is_intermittent=True)
+
+
+def _needs_no_repetition(sighting: Sighting) -> bool:
+    """Return whether one fault is enough: the estimate or the rollback agrees with it, or it is clear advice.
+
+    A fault that had to be stopped is not repeated either.
+    """
+    is_clear_advice = sighting.weakness.is_advice and not sighting.is_faint
+    return sighting.is_predicted or sighting.is_repeated or sighting.was_stopped or is_clear_advice
+
+
+def _with_experiments(sighting: Sighting, indexes: Sequence[int]) -> Sighting:
+    return dataclasses.replace(sighting, weakness=replace(sighting.weakness, experiments=sorted(set(indexes))))
+
+
+def _is_same(first: Weakness, second: Weakness) -> bool:
+    """Return whether `second` is another sighting of the weakness `first`.
+
+    They are the same if they break the same invariant in the same service, after the loss of the same dependency. Their
+    kinds may differ: one fault may show a cause, such as `ready-too-early`, and another only its symptom.
+    """
+    kinds = {first.kind, second.kind}
+    if kinds == {WeaknessKind.LIMIT_EXCEEDED} and bool(first.accepted_by) != bool(second.accepted_by):
+        return False  # an accepted outage does not excuse a longer one, or that of another scenario
+    if first.is_advice and not second.is_advice:
+        return False  # advice on a long timeout does not excuse a call that never ends
+    if first.shares_service and second.shares_service and first.workload != second.workload:
+        return False  # each workload behind a Service has its own defects
+    if first.key == second.key:
+        return True
+    is_symptom = any(kinds == set(pair) for pair in _CAUSES_WITH_SYMPTOMS)
+    # A DNS failure takes away every dependency that is called by name, so it matches any named dependency. A node
+    # failure may also take one of the service's own pods, so it even matches a weakness without a dependency.
+    dependencies = {first.dependency, second.dependency}
+    includes_other = NODE in dependencies or (DNS in dependencies and "" not in dependencies)
+    is_same_loss = len(dependencies) == 1 or (includes_other and first.accepted_by == second.accepted_by)
+    is_same_place = first.service == second.service and is_same_loss
+    return is_same_place and first.invariant is second.invariant and (len(kinds) == 1 or is_symptom)

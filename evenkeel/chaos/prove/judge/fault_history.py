@@ -1,0 +1,207 @@
+"""The history of one fault of a plan. The live run and a replay both give it to `Findings`, which reads no cluster.
+
+A block is one injection with its rollback. The `trial` is what the run's clients recorded around the fault.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Sequence
+from datetime import date
+from math import inf
+
+from msgspec import Struct, structs
+
+from evenkeel.base import profile as profiles
+from evenkeel.base.profile import Profile, on_kind
+from evenkeel.base.profile.acceptance import Acceptance
+from evenkeel.base.result.measurement import TRAFFIC_KIND
+from evenkeel.base.result.model import RECOVERY_CHECK
+from evenkeel.chaos.checks.history import History, SavedCalls
+from evenkeel.chaos.checks.judge import judge
+from evenkeel.chaos.checks.outage_limit import with_new_limits
+from evenkeel.chaos.checks.summary import Conclusion
+from evenkeel.chaos.clients.probes.service_requests import until_timeout
+from evenkeel.chaos.clients.traffic import objectives, outages
+from evenkeel.chaos.faults.replacements import REPLICAS_RESTORED_EVENT
+from evenkeel.chaos.faults.restarts import RESTART_OBJECTIVE
+from evenkeel.chaos.history.calls import CallHistory
+from evenkeel.chaos.history.fault_times import WallClock
+from evenkeel.chaos.prove.judge import coverage
+from evenkeel.chaos.prove.judge.limits import journey_limit_s
+from evenkeel.chaos.prove.judge.trial import Sighting, Trial
+from evenkeel.chaos.prove.plan import durations
+from evenkeel.chaos.prove.plan.durations import CLIENT_STEADY_S
+from evenkeel.chaos.prove.plan.model import Application, PlannedFault
+from evenkeel.chaos.result import Check, Result, Target, Verdict
+
+CALLER_KIND = "caller"
+"""The kind of the requests during the restart of a container. Unlike `app`, it measures no cell of the matrix."""
+
+
+class SavedTrial(Struct, frozen=True):
+    """A `Trial` in a form that can be read back."""
+
+    without_calls: Trial
+    calls: Sequence[SavedCalls]  # one entry for each item of `without_calls.requests`
+
+    @classmethod
+    def of(cls, trial: Trial) -> SavedTrial:
+        """Return the trial without the headers and bodies of its requests."""
+        requests = [
+            dataclasses.replace(sent, history=CallHistory.of(()), target=sent.target and sent.target.public)
+            for sent in trial.requests
+        ]
+        calls = [SavedCalls.of(sent.history) for sent in trial.requests]
+        return cls(dataclasses.replace(trial, requests=requests), calls)
+
+    def restored(self) -> Trial:
+        """Return the trial with its calls."""
+        pairs = zip(self.without_calls.requests, self.calls, strict=True)
+        requests = [dataclasses.replace(sent, history=calls.history) for sent, calls in pairs]
+        return dataclasses.replace(self.without_calls, requests=requests)
+
+
+class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenkeel.planned-fault/v1"):
+    """The blocks of a planned fault, and what the plan's clients have seen of it."""
+
+    application: Application  # as it was right before the fault
+    fault: PlannedFault
+    blocks: Sequence[History]  # the outermost first
+    trial: SavedTrial | None  # None if the fault did not run to its end
+    notes: Sequence[Check] = ()
+    late: Sequence[Sighting] = ()  # the damage of earlier faults that showed after this one
+
+    @property
+    def experiment(self) -> Result:
+        """The names, the proof and the timestamps of the fault."""
+        return self.blocks[0].experiment
+
+    @property
+    def policy(self) -> Profile:
+        """The policy of the run, as far as checks read it."""
+        return self.blocks[0].policy
+
+    def with_policy(self, policy: Profile, today: date) -> FaultHistory:
+        """Return a copy whose application has the limits and waivers of another policy. Raises `ProfileError`."""
+        application = self.application
+        services = {
+            name: dataclasses.replace(service, row=with_new_limits(service.row, service.names, self.policy, policy))
+            for name, service in application.services.items()
+        }
+        acceptance = Acceptance.of(policy, today, application.acceptance.environment)
+        application = dataclasses.replace(application, services=services, acceptance=acceptance)
+        return structs.replace(self, application=application)
+
+    def judged(self, policy: Profile) -> tuple[Conclusion, Trial | None]:
+        """Judge the fault by `policy`. Return one conclusion for all of its blocks, and the trial if there is one.
+
+        A block is one injection with its rollback, and the trial is what the run's clients recorded around the fault.
+        The outermost block is judged together with those requests, and the records of the inner blocks are attached to
+        it.
+
+        Some checks are only shown and don't affect the verdict, because this kind of fault is expected to fail them or
+        a weakness already reports the failure.
+        """
+        outermost, *inner = self.blocks
+        trial = None if self.trial is None else self.trial.restored()
+        block_sent_probes = outermost.probes.since < inf
+        client_results = [] if trial is None else targets(self.application, trial, outermost.clock)
+        if block_sent_probes and outermost.applications:
+            # The block's probes of the application replace the run's probes, but not the user's own traffic.
+            client_results = [target for target in client_results if target.kind == TRAFFIC_KIND]
+        conclusion = judge(outermost, self._with_time_to_start(policy), client_results)
+        only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(self.application, trial) else set()
+        if self.fault.procedure.restarts_container and not self.fault.procedure.is_about_callers:
+            only_shown.add(RESTART_OBJECTIVE)  # earlier faults may have raised the kubelet's back-off
+        calls = [self.application.call(subject) for subject in self.fault.subjects if subject.dependency]
+        if self.fault.procedure.takes_away or not all(call.soft for call in calls):
+            only_shown.add(objectives.CHECK_NAME)  # no service can meet them without a dependency that it needs
+        checks = tuple(
+            _without_limit(check) if check.name in only_shown else check for check in conclusion.record.checks
+        )
+        described = [block.experiment for block in self.blocks]
+        measured = structs.replace(
+            conclusion.measured,
+            target="; ".join(block.target for block in described),
+            blast_radius=list(dict.fromkeys(service for block in described for service in block.blast_radius)),
+        )
+        record = structs.replace(conclusion.record, checks=checks, inner=tuple(block.record for block in inner))
+        trial = trial and dataclasses.replace(trial, cpu_wait=max(trial.cpu_wait, measured.cpu_wait))
+        return Conclusion(measured, record, tuple(self.notes)), trial
+
+    def _with_time_to_start(self, policy: Profile) -> Profile:
+        """Return the policy with the application's start time added to the limit for replacing a pod.
+
+        The limit in the kind profile only covers the time that Kubernetes itself needs. The policy is unchanged if the
+        user has set another limit, or if the run did not create the cluster.
+        """
+        fault, step = self.experiment.fault, REPLICAS_RESTORED_EVENT
+        limit_s = policy.budget(fault, step)
+        if not self.application.owns_cluster or limit_s != profiles.load(on_kind.KIND).budget(fault, step):
+            return policy
+        limit_s += durations.slowest_start_s(self.application, self.application.affected(self.fault))
+        of_fault = {**policy.budgets.get(fault, {}), step: limit_s}
+        return structs.replace(policy, budgets={**policy.budgets, fault: of_fault})
+
+
+def _without_limit(check: Check) -> Check:
+    """Return the check so that it is shown, but does not affect the verdict.
+
+    An objective without a value becomes not applicable, because its metrics may be missing while all pods restart.
+    """
+    has_no_value = check.name == objectives.CHECK_NAME and check.verdict is Verdict.UNKNOWN
+    verdict = Verdict.NOT_APPLICABLE if has_no_value else check.verdict
+    return structs.replace(check, verdict=verdict, affects_verdict=False)
+
+
+def has_lasting_damage(application: Application, trial: Trial) -> bool:
+    """Return whether a service that the fault has disturbed still failed at the end of the trial.
+
+    Such damage is reported as a weakness, which goes through confirmation and can be waived. Prometheus' recovery check
+    is then only shown. The run does not wait for that check, because a service that recovered during the wait would
+    seem to have been cured by the repair.
+    """
+    return not application.affected(trial.fault).isdisjoint(trial.failing)
+
+
+def targets(application: Application, trial: Trial, clock: WallClock) -> list[Target]:
+    """Return a `Target`, the entry of run.json with the outages and their limit, for each relevant client.
+
+    The user's journeys and Locust requests are always relevant. A probe is relevant if the fault may have affected its
+    service. A probe that reuses a connection or keeps cookies must also have failed.
+    """
+    # Bringing nodes back, or stopping the fault, may end an outage, which is then reported as a lower bound.
+    rollback = trial.lifted if trial.fault.hits_nodes or trial.was_stopped else None
+    period = outages.Period(
+        start=trial.injected, end=trial.ended, rollback=rollback, format_timestamp=clock.format_timestamp
+    )
+    kind = CALLER_KIND if trial.fault.procedure.restarts_container else "app"
+    journey_s = max(journey_limit_s(application, trial.fault, target) for target in trial.fault.targets)
+    results = []
+    for requests in trial.requests:
+        is_shown = requests.is_stateless or requests.is_users or trial.failures(requests)
+        if not is_shown or not (requests.is_users or requests.service in application.affected(trial.fault)):
+            continue
+        limit_s = (
+            journey_s
+            if requests.journey and journey_s < inf
+            else application.limit_s(requests.service, trial.fault.kind)
+        )
+        # Include the successful calls from shortly before the fault, but not the failures from before it.
+        sent = requests.history.between(trial.injected - 2 * CLIENT_STEADY_S, inf)
+        calls = until_timeout([call for call in sent if call.end >= trial.injected or call.ok], requests.target)
+        # The record is complete only up to the start of the oldest call that has not ended.
+        until = min(requests.history.end, *requests.history.in_flight, inf)
+        target = outages.measure(
+            requests.name, calls, period, until, limit_s=inf if limit_s is None else limit_s, timeout_s=inf
+        )
+        target = structs.replace(target, budget_s=limit_s)
+        if requests.was_throttled_since(trial.injected) and target.verdict is not Verdict.FAIL:
+            target = structs.replace(target, verdict=Verdict.UNKNOWN, reason=coverage.describe_throttling(requests))
+        if requests.target is not None:
+            fields = {field: getattr(requests.target, field) for field in ("application", "probe")}
+            fields |= {"functional": requests.is_real, "by_default": not requests.target.functional}
+            target = structs.replace(target, kind=kind, service=requests.service, **fields)
+        results.append(target)
+    return results

@@ -1,0 +1,146 @@
+"""Turns the outages that a fault has measured over their limit into weaknesses."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from math import inf
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.baseline_line import OUTAGE_JITTER_S
+from evenkeel.base.result.matrix import Cell, Scenario
+from evenkeel.base.result.plan import Invariant, Subject, Weakness, WeaknessKind
+from evenkeel.chaos.clients.outages import compute_outage
+from evenkeel.chaos.clients.traffic.outages import is_failing
+from evenkeel.chaos.prove.judge.comparison import CellOutcome
+from evenkeel.chaos.prove.judge.scene import own_clients, suspects
+from evenkeel.chaos.prove.judge.trial import Sighting, Trial
+from evenkeel.chaos.prove.plan.model import Application, PlannedFault
+
+
+def exceeded(
+    application: Application, trial: Trial, outcomes: Sequence[CellOutcome], sightings: Collection[Sighting]
+) -> Iterator[Sighting]:
+    """Yield a sighting for each outage that was longer than the policy allows.
+
+    A sighting is a weakness as one fault has shown it. `outcomes` has the measured cells of the failure matrix, and
+    `sightings` has what the fault has shown otherwise. An outage is left out if one of `sightings`, or the outage of a
+    dependency, already explains it.
+    """
+    over_limit = {cell.subject.service: cell for cell in outcomes if cell.measurement and cell.measurement.over_limit}
+    explained = {*over_limit, *(sighting.weakness.service for sighting in sightings)}
+    fault = trial.fault
+    if fault.scenario is not None:
+        yield from _of_journeys(application, trial, fault.scenario, explained)
+    for name, outcome in over_limit.items():
+        if not application.is_root(name, explained) or any(sighting.weakness.service == name for sighting in sightings):
+            continue
+        limit_s = outcome.cell.allowed_s or 0.0
+        assert outcome.measurement is not None
+        impact, condition = outcome.measurement.impact, outcome.cell.scenario.traits.condition
+        evidence = (
+            f"{impact.share:.0%} of its requests fail for {_length(impact.seconds, impact.cut_short)} if {condition}"
+        )
+        evidence += f"; the limit is {limit_s:g} s"
+        is_predicted = outcome.measurement.estimate.exceeds_limit
+        seconds = None if impact.cut_short else impact.seconds
+        measured = replace(outcome.cell, effect=impact.effect, seconds=seconds, share=impact.share, blocked=False)
+        is_in_baseline = _is_in_baseline(application, name, measured)
+        # A fault on nodes blames the service that was out. A fault on pods blames each target that may be the cause.
+        targets = application.suspects(fault, "" if fault.hits_nodes else name)
+        for target in sorted(targets):
+            blamed = name if fault.hits_nodes else target
+            if blamed != name and blamed in explained:
+                continue  # they call each other
+            text = evidence if blamed == name else f"through {name}, {evidence}"
+            weakness = _weakness(application, blamed, text, {outcome.subject.column: seconds})
+            yield Sighting(
+                weakness=replace(weakness, accepted_by="the baseline" if blamed == name and is_in_baseline else ""),
+                subject=outcome.subject if fault.hits_nodes else fault.subject_for(target, target),
+                requests=max(trial.of([name]), key=lambda requests: len(trial.failures(requests)), default=None),
+                rivals=targets - {target},
+                is_predicted=is_predicted and blamed == name,
+                limit_s=limit_s,
+            )
+
+
+def _of_journeys(application: Application, trial: Trial, scenario: Scenario, explained: set[str]) -> Iterator[Sighting]:
+    """Yield a sighting for each journey whose outage exceeded its limit, once for each target that may be the cause.
+
+    A journey is the user's own function that acts as a client, and a target is a service, node or zone that the fault
+    hit. `explained` has the services that already have a weakness or a long outage. Their effect on a journey is not
+    reported again.
+    """
+    fault = trial.fault
+    for requests in (client for client in trial.requests if client.journey and trial.failures(client)):
+        cured_by = trial.resumed.get(requests.name)  # the service whose restart made the journey work again
+        if cured_by in explained:
+            continue
+        outage = compute_outage(trial.calls(requests))
+        # The outage has no known length if it lasted until the end, or until the nodes were brought back.
+        cut_short = requests.is_failing or (fault.hits_nodes and is_failing(trial.calls(requests), trial.lifted, 0))
+        seconds = None if cut_short else outage.proven_s
+        targets = suspects(application, fault, requests)
+        for target in sorted(target for target in targets if requests in own_clients(application, trial, target)):
+            tested = _tested(fault, target)
+            if not explained.isdisjoint(application.affected(fault, target).union(tested)):
+                continue
+            blamed, *_ = application.origins(fault, target) or tested
+            limit_s = journey_limit_s(application, fault, target)
+            if outage.exceeds(limit_s):
+                evidence = (
+                    f"{requests.name} fails for {_length(outage.proven_s, cut_short)} if {scenario.traits.condition}"
+                )
+                yield Sighting(
+                    weakness=_weakness(
+                        application, blamed, f"{evidence}; the limit is {limit_s:g} s", {scenario.label: seconds}
+                    ),
+                    subject=fault.subject_for(target, blamed),
+                    requests=requests,
+                    rivals=targets - {target},
+                    limit_s=limit_s,
+                )
+
+
+def journey_limit_s(application: Application, fault: PlannedFault, target: str) -> float:
+    """Return the longest outage, in seconds, that a journey may have when the fault hits `target`.
+
+    The policy has no limits for journeys, so this is the highest limit of the services that the target disturbs. It is
+    infinite if one of them has no limit.
+    """
+    affected = application.affected(fault, target).union(_tested(fault, target)) if fault.scenario else ()
+    cells = [application.cell(Subject(name, fault.scenario)) for name in affected]
+    return max((inf if cell.allowed_s is None else cell.allowed_s for cell in cells if cell), default=inf)
+
+
+def _tested(fault: PlannedFault, target: str) -> list[str]:
+    """Return the services that one target of the fault tests."""
+    return [subject.service for subject in fault.subjects] if fault.hits_nodes else [target]
+
+
+def _length(seconds: float, cut_short: bool) -> str:
+    return f"at least {seconds:.1f} s, without an end in sight," if cut_short else f"{seconds:.1f} s"
+
+
+def is_accepted_doubt(application: Application, outcome: CellOutcome) -> bool:
+    """Return whether the cell may still exceed its limit, but the baseline accepts that estimate."""
+    is_estimated = bool(outcome.doubt) and outcome.measurement is not None and outcome.cell.exceeds_limit
+    return is_estimated and _is_in_baseline(application, outcome.subject.service, outcome.cell)
+
+
+def _is_in_baseline(application: Application, service: str, cell: Cell) -> bool:
+    """Return whether an audit has recorded this outage, also if it only thought it possible.
+
+    The baseline accepts an outage that is no worse than the recorded one. So the cell is first made as mild as it may
+    really be: shorter by the usual variation between measurements, and only possible instead of certain.
+    """
+    at_least_s = None if cell.seconds is None else max(0.0, cell.seconds - OUTAGE_JITTER_S)
+    lower_bound = replace(cell, seconds=at_least_s, allowed_s=None, possible=True, chain=[])
+    return application.acceptance.debt.for_cell(service, lower_bound) is not None
+
+
+def _weakness(application: Application, service: str, evidence: str, seconds: dict[str, float | None]) -> Weakness:
+    workload = application.services[service].culprit
+    return Weakness(
+        WeaknessKind.LIMIT_EXCEEDED, service, "", evidence, workload, outages=seconds, invariant=Invariant.AVAILABILITY
+    )

@@ -1,0 +1,108 @@
+"""Joins failed requests with the pods that were starting or stopping at that time.
+
+A `trial` is the record of one fault, and a `Requests` object is one client with its calls. `pod.ready` lists the times
+at which a pod became Ready. `PROPAGATION_S` is how long a change of the endpoints takes to reach the proxies.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from math import inf
+
+from evenkeel.chaos.clients.prober.sample import ProbeOutcome
+from evenkeel.chaos.clients.probes.service_requests import is_by_name
+from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.pod_lives import PodLife
+from evenkeel.chaos.prove.judge.trial import REJECTIONS, Requests, Trial, outcome
+from evenkeel.chaos.prove.plan.durations import PROPAGATION_S
+
+EXIT_REPORT_S = 3.0  # from a container's exit until the API shows it
+_RESPONSES = (*REJECTIONS, ProbeOutcome.NOT_SERVING, ProbeOutcome.OK)  # a pod was reached, and responded
+
+
+@dataclass(frozen=True)
+class Replacement:
+    """The old and the new pods of one service in a trial."""
+
+    trial: Trial
+    service: str
+
+    def after_start_s(self, call: Call) -> float:
+        """Return the seconds from a new pod becoming Ready to the start of a call.
+
+        Only the new pods that were Ready throughout the call count, and of those the one that became Ready last. The
+        result is infinite if there is no such pod.
+        """
+        new = (pod for pod in self.trial.new_pods(self.service) if pod.ready)
+        serving = (pod for pod in new if pod.ready[0] <= call.start and call.end < min([pod.deleted, *pod.unready]))
+        return call.start - max((pod.ready[0] for pod in serving), default=-inf)
+
+    def failed_on_new_pod(self, requests: Requests) -> list[Call]:
+        """Return the client's failures that only a new, Ready pod can have caused.
+
+        Only a stateless probe of this service can show that. Its failures must begin soon after the pod became Ready,
+        and a failure that may have reached a stopping pod is left out.
+        """
+        if requests.service != self.service or requests.target is None or not requests.is_stateless:
+            return []
+        # An address that a resolver has cached, or that no longer exists, is not the new pod's doing.
+        outcomes_from_pod = (
+            _RESPONSES if is_by_name(requests.target) else (*_RESPONSES, ProbeOutcome.REFUSED, ProbeOutcome.CLOSED)
+        )
+        # `after_start_s` is finite only for the calls during which a new pod was Ready.
+        failed = [call for call in self.trial.failures(requests) if self.after_start_s(call) < inf]
+        begins_when_ready = any(self.after_start_s(call) <= 2 * PROPAGATION_S for call in failed)
+        if not begins_when_ready:
+            return []
+        errors = [call for call in failed if outcome(call) is not ProbeOutcome.OK]  # a failure that is OK was only late
+        if errors and all(map(self.was_rejected_during_start, errors)):
+            return []  # the start of another pod may have disturbed the one that responded
+        # In a new pod's first `PROPAGATION_S` seconds, only an error response counts.
+        return [
+            call
+            for call in failed
+            if outcome(call) in outcomes_from_pod and not self.may_have_reached_stopping_pod(call)
+            if outcome(call) in REJECTIONS or self.after_start_s(call) > PROPAGATION_S
+        ]
+
+    def was_rejected_during_start(self, call: Call) -> bool:
+        """Return whether a pod gave an error response while another one started, which may have disturbed it."""
+        starts = ((pod.created, min([*pod.ready, pod.deleted])) for pod in self.trial.new_pods(self.service))
+        return outcome(call) in REJECTIONS and any(created <= call.start <= ready for created, ready in starts)
+
+    def is_cold_start(self, call: Call) -> bool:
+        """Return whether a response was right but late, and among the first that a new pod can have given."""
+        return outcome(call) is ProbeOutcome.OK and self.after_start_s(call) <= PROPAGATION_S
+
+    def may_have_reached_stopping_pod(self, call: Call) -> bool:
+        """Return whether a request on a new connection may have been on a pod after its deletion."""
+        return any(_may_have_reached(pod, call) for pod in self._stopped)
+
+    def is_cut(self, requests: Requests, call: Call) -> bool:
+        """Return whether a stopping pod explains a failure, and a starting one does not."""
+        is_late = outcome(call) is ProbeOutcome.OK  # as the first requests to a new pod may be
+        return not is_late and any(self._is_cut_by(pod, requests, call) for pod in self._stopped)
+
+    def _is_cut_by(self, pod: PodLife, requests: Requests, call: Call) -> bool:
+        """Return whether the shutdown of `pod` fits the time and the kind of a failed call.
+
+        A call through another service must have failed at about the time of the pod's exit. A call on a reused
+        connection may fail at any time while the pod stops. A call on a new connection must have been in flight at the
+        deletion, or have got no response just after it.
+        """
+        is_stopping = pod.deleted <= call.end and call.start <= pod.exited
+        if requests.service != self.service:
+            return is_stopping and pod.exited - EXIT_REPORT_S <= call.end <= pod.exited + PROPAGATION_S
+        if requests.target is not None and requests.target.reuse:
+            return is_stopping
+        was_not_accepted = outcome(call) not in _RESPONSES and pod.has_readiness_probe
+        return _may_have_reached(pod, call) and (call.start < pod.deleted or was_not_accepted)
+
+    @property
+    def _stopped(self) -> list[PodLife]:
+        return [pod for pod in self.trial.pods_of(self.service) if pod.deleted < inf]
+
+
+def _may_have_reached(pod: PodLife, call: Call) -> bool:
+    """Return whether a call overlaps the time between the pod's deletion and its removal from all proxies."""
+    return call.start <= pod.deleted + PROPAGATION_S and call.end >= pod.deleted

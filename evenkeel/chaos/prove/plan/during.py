@@ -1,0 +1,217 @@
+"""Plans the block of `evenkeel prove --during`: its services, and the requests that are sent to them.
+
+The block is the period in which Evenkeel only observes, while somebody else disrupts the cluster. In this module, a
+subject is one probe together with the service that it measures.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from contextlib import suppress
+
+from msgspec.structs import replace
+
+from evenkeel.base.profile import Profile
+from evenkeel.base.result.matrix import FAULT_KINDS, Row
+from evenkeel.chaos.clients.prober import inside
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.probes import placements, routes, user_probes
+from evenkeel.chaos.context.application import Application, fixed_selector
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.conclusion.disruptions import ObservedRequest
+from evenkeel.chaos.experiment.observation import ObservationPlan
+from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.experiment.steps import policy_match
+from evenkeel.chaos.history.follower import FORBIDDEN, NODES_PATH
+from evenkeel.chaos.prove.plan.estimation import Estimates, estimate
+from evenkeel.chaos.prove.plan.scope import Scope
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.objects.pod import LabelSelector
+from evenkeel.kube.rest import Rest, RestError
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot.views.cluster_dns import ClusterDNS
+
+DNS_ROW = "DNS"
+HOW_TO_PROBE = "give it a probe with a `url` in the policy, or name it or its namespace and pass --probe-pods"
+
+
+def plan(settings: Settings, scope: Scope, *, probe_pods: bool) -> tuple[ObservationPlan, Snapshot]:
+    """Return what to observe, and the snapshot from which its failure matrix was estimated. This only reads.
+
+    Raises:
+        ClusterError: The cluster can't be read.
+        UsageError: No chosen service can be observed.
+        ValueError: The policy or a probe is invalid.
+    """
+    rest = Rest.for_cluster(settings.open_cluster())
+    sees_nodes = _may_list_nodes(rest)
+    if sees_nodes:  # read the whole cluster then; `scope` still chooses the services
+        settings = replace(settings, namespace="")
+    cluster = settings.open_cluster()
+    if probe_pods and (not sees_nodes or cluster.confined_to):
+        raise UsageError(
+            "--probe-pods must read the whole cluster, to keep its pods off the nodes that are being drained; "
+            "ask for what `evenkeel cluster role` prints, or use probes that have a `url`"
+        )
+    estimates, profile = estimate(settings, scope), settings.load_profile()
+    subjects = _find_subjects(estimates, settings, profile, rest, probe_pods=probe_pods, all_chosen=bool(scope.name))
+    policy_match.require_all(settings, profile, estimates.snapshot)
+    if any(subject.target.api for subject in subjects):
+        raise UsageError("a URL of the API server's service proxy can't be observed; use the service's own URL")
+    services = estimates.application.services
+    unprobed = sorted(services.keys() - {subject.row.name for subject in subjects})
+    planned = ObservationPlan(
+        cluster=cluster,
+        profile=profile,
+        matrix=estimates.matrix,
+        subjects=subjects,
+        selectors=_selectors(estimates, subjects),
+        sees_nodes=sees_nodes,
+        detection_s=estimates.application.detection_s,
+        unprobed=unprobed,
+        applications=_all_applications(estimates),
+        # Without a scope, the probes choose the services. A workload without a Service gets no requests from anyone.
+        missed=[name for name in unprobed if scope.name and services[name].row.probed_as],
+    )
+    return planned, estimates.snapshot
+
+
+def _all_applications(estimates: Estimates) -> list[Application]:
+    return [app for service in estimates.application.services.values() for app in _applications(service.row)]
+
+
+def _may_list_nodes(rest: Rest) -> bool:
+    try:
+        rest.request("GET", NODES_PATH, {"limit": 1})
+    except RestError as error:
+        if error.status != FORBIDDEN:
+            raise
+        return False
+    return True
+
+
+def _find_subjects(
+    estimates: Estimates, settings: Settings, profile: Profile, rest: Rest, *, probe_pods: bool, all_chosen: bool
+) -> list[ObservedRequest]:
+    """Return the probes to send: those with an external URL and, with `probe_pods`, those from inside the cluster.
+
+    If `all_chosen` is true, probe pods also send health checks to each service that has no probe for them in the
+    policy.
+
+    Raises:
+        UsageError: There are no probes or too many, or a probe leads to a kind of workload that can't be probed.
+        ProbeError: A probe can't be sent as it is defined.
+        ClusterError: A Service or workload can't be read.
+    """
+    cluster = settings.open_cluster()
+    rows = {row.name: row for row in estimates.matrix.rows}
+    for key in profile.probes:  # reject probes for a Service that a chosen namespace does not have
+        namespace = key.partition("/")[0]
+        if any(name.startswith(f"{namespace}/") for name in estimates.application.services):
+            services = estimates.snapshot.list_in_namespace(Service, namespace)
+            user_probes.require_service(key, [service.name for service in services])
+    inside_routes = [route for route in profile.inside if probe_pods and route != routes.DNS]
+    if probe_pods and not inside_routes:
+        raise UsageError("--probe-pods: the policy's `inside` has no route to a Service; add `service` to that list")
+    subjects = []
+    for name, service in estimates.application.services.items():
+        usable = {
+            key: [
+                probe for probe in profile.probes.get(key, ()) if probe.url or (probe_pods and not probe.service_proxy)
+            ]
+            for key in sorted(service.aliases)
+        }
+        probes = {key: usable_probes for key, usable_probes in usable.items() if usable_probes}
+        context = ExperimentContext(
+            cluster, rest, _applications(service.row), internal_routes=inside_routes, external_url=settings.app_url
+        )
+        resolved = user_probes.from_profile(context, replace(profile, probes=probes))
+        if resolved.unmatched_services or (settings.app_url and not context.applications):
+            raise UsageError(
+                f"{name} can't be observed: its Service leads to no workload ({', '.join(FAULT_KINDS)}); "
+                "remove its probes, or choose other services"
+            )
+        outside = [*resolved.outside, *user_probes.from_options(context, settings)]
+        from_pods = resolved.inside
+        other_ports: tuple[int, ...] = ()
+        if inside_routes and all_chosen and not from_pods and not service.row.down_reason:
+            context_of_all = replace(context, applications=_all_applications(estimates))
+            from_pods = placements.usable(context_of_all, _health_checks(context, name, service.aliases))
+            other_ports = _tcp_ports(estimates.snapshot, name)[1:]
+        for targets, is_inside in ((outside, False), (from_pods, True)):
+            subjects += [
+                ObservedRequest(
+                    service.row,
+                    replace(target, service=name),
+                    _needs(rows, name),
+                    is_inside,
+                    other_ports,
+                    service.names,
+                    service.replicas > 1,
+                )
+                for target in targets
+            ]
+    if not subjects and probe_pods:
+        raise UsageError("no service can be probed: name one or a namespace, or give it `probes` in the policy")
+    if not subjects:
+        raise UsageError(f"no chosen service has a URL, so nothing would be observed: {HOW_TO_PROBE}")
+    if routes.DNS in profile.inside and any(subject.inside for subject in subjects):
+        subjects.append(_dns(rows, estimates.snapshot, profile))
+    if (count := sum(subject.inside for subject in subjects)) > inside.MAX_TARGETS:
+        raise UsageError(
+            f"probe pods send at most {inside.MAX_TARGETS} probes, and these services need {count}; "
+            "choose fewer, or set `inside: [service, headless]` in the policy"
+        )
+    return subjects
+
+
+def _health_checks(context: ExperimentContext, name: str, aliases: Collection[str]) -> list[Target]:
+    """Return the default probes of the service `name`, without those of other Services in front of its workloads."""
+    applications = [replace(app, service=name.partition("/")[2]) for app in context.applications]
+    targets = routes.default_targets(context.rest, applications, context.internal_routes)
+    return list({target.name: target for target in targets if target.service in aliases}.values())
+
+
+def _tcp_ports(snapshot: Snapshot, name: str) -> tuple[int, ...]:
+    service = snapshot.get_object(Service, *name.split("/", 1))
+    return tuple(port.port for port in service.tcp_ports()) if service else ()
+
+
+def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> ObservedRequest:
+    """Return the probe that looks up a name in the cluster's DNS.
+
+    Real clients need a lookup before a request. The other probes go to addresses, so they would miss a DNS outage.
+    """
+    needs: frozenset[str] = frozenset()
+    with suppress(Unreadable):
+        if (service := ClusterDNS(snapshot, profile).service) is not None:
+            needs = frozenset({"/".join(service.key)})
+    row = rows.get(DNS_ROW) or Row(name=DNS_ROW, backend_summary="not read", shared=True)
+    return ObservedRequest(row, replace(routes.DNS_TARGET, service=DNS_ROW), needs, inside=True)
+
+
+def _selectors(estimates: Estimates, subjects: list[ObservedRequest]) -> Mapping[str, LabelSelector]:
+    """Return the pod selector of each probed Service and of each Service that it needs, by NAMESPACE/NAME."""
+    # A name without a slash, such as that of the DNS row, is not a Service.
+    names = {name for subject in subjects for name in (subject.row.name, *subject.needs) if "/" in name}
+    services = {name: estimates.snapshot.get_object(Service, *name.split("/", 1)) for name in names}
+    labels = {name: fixed_selector(service) for name, service in services.items() if service is not None}
+    return {name: LabelSelector(match_labels=match_labels) for name, match_labels in labels.items() if match_labels}
+
+
+def _applications(row: Row) -> list[Application]:
+    workloads = (reference.split(" ", 1) for reference in row.workloads)
+    keys = [(kind, *name.split("/", 1)) for kind, name in workloads if kind in FAULT_KINDS]
+    return [Application(kind, namespace, name) for kind, namespace, name in keys]
+
+
+def _needs(rows: Mapping[str, Row], name: str) -> frozenset[str]:
+    """Return the services on which the service `name` depends, directly or indirectly."""
+    reached = {name}
+    while (
+        further := {dependency.service for known in reached & rows.keys() for dependency in rows[known].depends_on}
+        - reached
+    ):
+        reached |= further
+    return frozenset(reached - {name})

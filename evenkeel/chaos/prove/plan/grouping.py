@@ -1,0 +1,136 @@
+"""Combines subjects into as few faults as possible, such that each result still has one possible cause.
+
+A subject is one test of the plan. A target is what a fault hits: a service, a node, a zone, or the calls from one
+service to another. A silence is the fault that drops such calls.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Collection, Mapping, Sequence
+from functools import cache, partial
+from itertools import permutations
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import Stage, Subject
+from evenkeel.chaos.prove.plan.model import MAX_TARGETS, Application, FaultKind, PlannedFault, hits_nodes
+from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits
+
+Options = Mapping[Subject, Sequence[str]]  # for each subject, the targets of which any one would test it
+Subjects = Mapping[str, Sequence[Subject]]  # for each target, the subjects that it tests
+Rule = Callable[[Sequence[str]], bool]  # whether these targets may share a fault
+
+
+def group(
+    application: Application, kind: FaultKind, options: Options, alone: Collection[Subject] = ()
+) -> list[PlannedFault]:
+    """Return faults of one kind that test every subject on one of its `options`.
+
+    A subject is one test of the plan, and its options are the targets of which any one would test it. A fault on nodes
+    or a restart of a prerequisite has one target. For other kinds, each target joins the first fault that has room for
+    it and whose targets are independent of it. The subjects in `alone` share their fault with no other target.
+    """
+    if hits_nodes(kind):
+        return _cover(kind, options)
+    by_target = _by_target(options)
+    if kind is Stage.RESTARTED:
+        return [PlannedFault(kind, (target,), tuple(subjects)) for target, subjects in by_target.items()]
+    is_on_calls = PROCEDURES[kind].hits is Hits.CALL
+    order_and_rule = _of_calls if is_on_calls else _of_services
+    targets, independent = order_and_rule(application, kind, by_target)
+    max_size = MAX_TARGETS if PROCEDURES[kind].is_held else application.max_starts
+
+    def may_share(shared: Sequence[str]) -> bool:
+        subjects = [subject for target in shared for subject in by_target[target]]
+        size = len(subjects if kind is Stage.AWAY_AT_START else shared)  # that stage starts a pod of each caller
+        return size <= max_size and not any(subject in alone for subject in subjects) and independent(shared)
+
+    groups: list[list[str]] = []
+    for target in targets:
+        if (fitting := next((members for members in groups if may_share([*members, target])), None)) is None:
+            groups.append([target])
+        else:
+            fitting.append(target)
+    return [
+        PlannedFault(kind, tuple(members), tuple(subject for target in members for subject in by_target[target]))
+        for members in map(sorted, groups)
+    ]
+
+
+def _by_target(options: Options) -> dict[str, list[Subject]]:
+    subjects = defaultdict(list)
+    for subject, targets in options.items():
+        for target in targets:
+            subjects[target].append(subject)
+    return subjects
+
+
+def _cover(kind: FaultKind, options: Options) -> list[PlannedFault]:
+    """Return few faults on nodes or zones that together test all subjects, by a greedy set cover.
+
+    A target that is the only option of some subject is chosen first, because it may make other targets unnecessary.
+    """
+    remaining = dict(options)
+    faults = []
+    while remaining:
+        by_target = _by_target(remaining)
+        unavoidable = {targets[0] for targets in remaining.values() if len(targets) == 1}
+        target = max(sorted(unavoidable or by_target), key=lambda name: len(by_target[name]))
+        faults.append(PlannedFault(kind, (target,), tuple(by_target[target])))
+        for subject in by_target[target]:
+            del remaining[subject]
+    return faults
+
+
+def _of_services(application: Application, kind: FaultKind, by_target: Subjects) -> tuple[list[str], Rule]:
+    """Return the services in the order in which to group them, and the rule for which may share a fault.
+
+    A service and its dependency are never hit together, because a fault on one can hide or heal the damage to the
+    other.
+    """
+    needs = cache(partial(application.needs, with_soft=True))
+
+    def hit(target: str) -> set[str]:
+        """Return the target and, in `AWAY_AT_START`, the callers whose pods the fault replaces."""
+        return {target, *(subject.service for subject in by_target[target] if kind is Stage.AWAY_AT_START)}
+
+    def independent(targets: Sequence[str]) -> bool:
+        services = [application.services[target] for target in targets]
+        workloads = [workload for service in services for workload in service.row.workloads]
+        if kind is Scenario.ROLLOUT and len({service.kind for service in services}) > 1:
+            return False  # each kind needs other permissions
+        if PROCEDURES[kind].restarts_container and _share_journey(application, targets):
+            return False  # a kill can break the journey for good, and then no repetition can find the culprit
+        if len(set(workloads)) < len(workloads):
+            return False  # two of the services have the same workload
+        return all(
+            hit(other).isdisjoint(needs(name)) for target, other in permutations(targets, 2) for name in hit(target)
+        )
+
+    # The services with the fewest dependencies come first.
+    return sorted(by_target, key=lambda name: (len(needs(name)), name)), independent
+
+
+def _share_journey(application: Application, targets: Sequence[str]) -> bool:
+    """Return whether any journey may need more than one of these services."""
+    journeys = application.clients.journeys if application.clients else ()
+    return any(sum(application.may_need(entries, [target]) for target in targets) > 1 for entries in journeys)
+
+
+def _of_calls(application: Application, kind: FaultKind, by_target: Subjects) -> tuple[list[str], Rule]:
+    """Return the calls in the order in which to group them, and the rule for which may share a fault.
+
+    Calls may share a fault if none of their callers can reach another of the callers. In a silence, a path through one
+    of the blocked calls does not count.
+    """
+    calls = {target: application.call(subjects[0]) for target, subjects in by_target.items()}
+
+    def independent(targets: Sequence[str]) -> bool:
+        shared = [calls[target] for target in targets]
+        blocked = shared if kind is Stage.SILENT else []
+        reachable = {call: application.needs(call.caller, blocked=blocked, with_soft=True) for call in shared}
+        return not any(other.caller in reachable[call] for call, other in permutations(shared, 2))
+
+    # The calls to a service that is itself one of the callers come first.
+    callers = {call.caller for call in calls.values()}
+    return sorted(calls, key=lambda target: (calls[target].dependency not in callers, target)), independent

@@ -1,0 +1,476 @@
+"""What the planner knows about an application, and the plan that it makes.
+
+A subject is one test of the plan, such as a rollout of one service. A target is what a fault hits: a service, a node, a
+zone, or the calls `caller=dependency`. A `Scenario` is a kind of fault with a column in the failure matrix, and a
+`Stage` is any other kind. A journey is a function of the user that acts as a client.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, NamedTuple
+
+from msgspec import structs
+
+from evenkeel.base.profile.acceptance import Acceptance
+from evenkeel.base.result.cause_codes import CauseCode
+from evenkeel.base.result.matrix import FAULT_KINDS, Cell, Row, Scenario
+from evenkeel.base.result.plan import Stage, Subject, Untested
+from evenkeel.chaos.context import application as workloads
+from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits, Procedure
+from evenkeel.model.impact.outage_limit import ServiceNames
+
+if TYPE_CHECKING:
+    FaultKind = Scenario | Stage
+else:
+    FaultKind = str  # msgspec can't decode a union of two enums, so `PlannedFault` converts it
+KUBERNETES_API = "default/kubernetes"
+WORKLOAD_KINDS = tuple(dict.fromkeys([*FAULT_KINDS, *workloads.TEMPLATE_KINDS]))
+MAX_TARGETS = 10
+"""The most workloads or calls that share a fault, which bounds its blast radius."""
+_OF_DEPENDENCY = (Stage.GONE, Stage.RESTARTED)  # any other fault on a dependency acts on the pods of the caller
+
+
+@dataclass(frozen=True)
+class Member:
+    """One of several workloads behind a Service. The fields are as in `Service`."""
+
+    nodes: frozenset[str] = frozenset()
+    digest: str = ""
+    labels: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Service:
+    """A row of the failure matrix, with the placement and the timing of its pods in seconds."""
+
+    row: Row
+    aliases: frozenset[str] = frozenset()  # NAMESPACE/NAME of all Services with these pods
+    headless: frozenset[str] = frozenset()  # those of them without a cluster IP
+    system: str = ""  # the product, if its pods elect a leader
+    ports: int = 1  # the number of target ports of the Service that has the most
+    nodes: frozenset[str] = frozenset()  # those that run a Ready pod
+    replicas: int = 1
+    revision: str = ""  # changes with the pod template and the number of replicas
+    digest: str = ""  # as in the file of measured dependencies
+    labels: Mapping[str, str] = field(default_factory=dict)  # of its workload
+    reads_secrets: bool = False
+    has_data_volume: bool = False  # so that its files can outlast a container
+    is_single_process: bool = False  # its container was seen to run only one process
+    probes_s: frozenset[float] = frozenset()  # how long each readiness and liveness probe takes to fail
+    start_s: float = 0.0  # how long a new pod takes to become Ready
+    stop_s: float = 0.0  # how long a deleted pod takes to exit
+    eviction_s: float = 0.0  # how long a pod stays bound to an unreachable node
+    degraded_reason: str = ""  # what is wrong with its pods for a reason other than the run's faults
+    members: Mapping[str, Member] = field(default_factory=dict)  # by reference, if the row has several workloads
+    focus: str = ""  # the member that the current fault hits
+
+    def about(self, workload: str) -> Service:
+        """Return the service with its focus on `workload`, or without a focus if that is none of its members."""
+        if member := self.members.get(workload):
+            return replace(self, focus=workload, digest=member.digest, labels=member.labels)
+        return replace(self, focus="") if self.focus else self
+
+    @property
+    def _workloads(self) -> list[str]:
+        return [self.focus] if self.focus else list(self.members or self.row.workloads)
+
+    @property
+    def culprit(self) -> str:
+        """The object to blame for a weakness: the workload, or the Service if any of several may be the cause."""
+        first, *others = self._workloads
+        return f"Service {self.row.name}" if others else first
+
+    @property
+    def kind(self) -> str:
+        """The kind of the workload in focus, or else of the first; empty if it has none."""
+        return self._workloads[0].partition(" ")[0] if self._workloads else ""
+
+    @property
+    def app(self) -> workloads.Application:
+        """The workload in focus, or else the first, with its Kubernetes Service if it has one."""
+        return self._app(self._workloads[0])
+
+    @property
+    def apps(self) -> list[workloads.Application]:
+        """The workload in focus, or else all that a fault can hit."""
+        return [app for app in map(self._app, self._workloads) if app.kind in WORKLOAD_KINDS]
+
+    def app_on(self, nodes: Collection[str]) -> workloads.Application:
+        """Return the first member that has a Ready pod on one of `nodes`, or else `app`."""
+        hit = (self._app(name) for name, member in self.members.items() if not member.nodes.isdisjoint(nodes))
+        return next((app for app in hit if app.kind in WORKLOAD_KINDS), self.app)
+
+    def _app(self, reference: str) -> workloads.Application:
+        kind, _, key = reference.partition(" ")
+        namespace, _, name = key.partition("/")
+        service = self.row.name.partition("/")[2] if self.row.probed_as else ""
+        return workloads.Application(kind, namespace, name, service)
+
+    @property
+    def names(self) -> ServiceNames:
+        """The names by which a policy can refer to the service."""
+        services = sorted(self.aliases) if self.row.probed_as else []
+        return ServiceNames(services, [reference.partition(" ")[2] for reference in self.row.workloads], self.system)
+
+    @property
+    def is_isolated(self) -> bool:
+        """Whether it is down only because NetworkPolicies admit none of its clients."""
+        is_blocked = self.row.down_cause is not None and self.row.down_cause.code is CauseCode.BLOCKED_BY_NETWORK_POLICY
+        return is_blocked and self.kind in WORKLOAD_KINDS
+
+    @property
+    def unsupported_reason(self) -> str:
+        """Why no fault can test the service; empty if one can."""
+        row = self.row
+        if row.down_reason:
+            return f"it is down already ({row.down_reason}); repair it first"
+        if self.degraded_reason:
+            return f"it is degraded already ({self.degraded_reason}); repair it first"
+        if (len(row.workloads) != 1 and not self.members) or self.kind not in WORKLOAD_KINDS:
+            backends = self.focus or ", ".join(row.workloads) or "no workload"
+            return f"a fault needs exactly one workload ({', '.join(WORKLOAD_KINDS)}), and behind it is {backends}"
+        return "" if self.nodes else "it has no Ready pod"
+
+
+@dataclass(frozen=True)
+class ServiceCall:
+    """A dependency of a service: another service, or an address outside the cluster."""
+
+    caller: str
+    dependency: str
+    measured: bool = False  # a fault has shown whether the caller needs the dependency
+    soft: bool = False  # a measurement has shown that the caller serves without it
+    serves: str = ""  # a request that this run has seen the caller serve without it
+    not_needed_by: frozenset[str] = frozenset()  # the clients that were seen to succeed without the dependency
+    breaks_caller: bool = False  # this run has confirmed that the caller does not recover from losing it
+    # The manifests or the policy say that the caller needs the dependency, or a source that was not read may say so.
+    expected: bool = True
+    reference: str = ""  # what a fault blocks, such as `Service shop/db` or `db.example:5432`; empty if nothing can
+    to_pods: bool = False  # the caller addresses the pods one by one, perhaps not through that Service
+
+    @property
+    def ends(self) -> tuple[str, str]:
+        """The caller and the dependency."""
+        return self.caller, self.dependency
+
+    @property
+    def service(self) -> str:
+        """The NAMESPACE/NAME of the Service that is called; empty if the call goes elsewhere."""
+        kind, _, name = self.reference.partition(" ")
+        return name if kind == "Service" else ""
+
+    def subject(self, stage: Stage) -> Subject:
+        """Return the subject for one stage of the dependency."""
+        return Subject(self.caller, dependency=self.dependency, stage=stage)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Clients:
+    """What the clients can measure, by the names of services."""
+
+    measured: frozenset[str] = frozenset()  # the services to which some request succeeds
+    serving: frozenset[str] = frozenset()  # those to which a real request succeeds, which may reach dependencies
+    has_own: bool = False  # the user has a journey or another client, which may reach any service
+    journeys: Sequence[frozenset[str]] = ()  # the services to which each connects; empty if that is not known
+    failed_probes: Mapping[str, str] = field(default_factory=dict)  # the responses to the policy's probes that fail
+    accepted: frozenset[str] = frozenset()  # the policy accepts that they are not tested
+
+
+@dataclass(frozen=True, kw_only=True)
+class Application:
+    """The services under test by name, their calls, and the nodes of the cluster."""
+
+    services: Mapping[str, Service]
+    calls: Sequence[ServiceCall] = ()
+    prerequisites: Mapping[str, Service] = field(default_factory=dict)  # by each of their Services; not under test
+    zones: Mapping[str, str] = field(default_factory=dict)  # by node; empty for a node without a zone
+    control_planes: frozenset[str] = frozenset()
+    detection_s: float = 0.0  # until a failed node is marked unreachable
+    owns_cluster: bool = False  # the run has created the cluster for it
+    max_starts: int = MAX_TARGETS  # the most workloads that may start pods at once
+    failing: frozenset[str] = frozenset()  # the services whose requests fail without a fault
+    unavailable: Mapping[FaultKind, str] = field(default_factory=dict)  # why this cluster or account has no such fault
+    clients: Clients | None = None  # None: they are assumed to measure everything
+    is_whole: bool = False  # it has all services of its namespaces
+    acceptance: Acceptance = field(default_factory=Acceptance, compare=False)
+
+    @property
+    def namespaces(self) -> set[str]:
+        """The namespaces of the services."""
+        return {name.partition("/")[0] for name in self.services}
+
+    def subjects(self) -> list[Subject]:
+        """Return every test that a plan could contain, without duplicates.
+
+        Each call is tested with each fault on a dependency. Each service is tested with the loss of a pod, a rollout,
+        and each cell of its row in the failure matrix that has a fault. Crashes, killed processes and DNS failures are
+        tested only if the application has all services of its namespaces (`is_whole`).
+        """
+        rows = [service.row for service in self.services.values()]
+        own = [Subject(row.name, scenario) for row in rows for scenario in (Scenario.POD, Scenario.ROLLOUT)]
+        cells = [Subject(row.name, cell.scenario) for row in rows for cell in row.cells if cell.fault]
+        stages = [
+            call.subject(stage)
+            for call in self.calls
+            for stage in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES, self.loss_stage(call), Stage.AWAY_AT_START)
+        ]
+        crashes = [Subject(row.name, stage=Stage.CRASH) for row in rows if self.is_whole]
+        crashes += [
+            Subject(name, stage=Stage.PROCESS)
+            for name, service in self.services.items()
+            if self.is_whole and not service.is_single_process
+        ]
+        lookups = [Subject(call.caller, stage=Stage.DNS) for call in self.calls if self.is_whole]
+        subjects = dict.fromkeys([*stages, *own, *crashes, *lookups, *cells])
+        return [of_workload for subject in subjects for of_workload in self.by_workload(subject)]
+
+    def by_workload(self, subject: Subject) -> list[Subject]:
+        """Return a subject for each workload of the service whose pods its fault hits, or `subject` if that has one.
+
+        A fault on nodes hits whatever runs there, so it is never divided.
+        """
+        hit = self.services.get(subject.dependency if subject.kind in _OF_DEPENDENCY else subject.service)
+        members = hit.members if hit and not hits_nodes(subject.kind) else ()
+        return [structs.replace(subject, workload=member) for member in members] or [subject]
+
+    def about(self, workload: str) -> Application:
+        """Return the application as a fault on `workload` sees it: that workload stands for its Services."""
+        return replace(self, services={name: service.about(workload) for name, service in self.services.items()})
+
+    def loss_stage(self, call: ServiceCall) -> Stage:
+        """Return the stage that tests the abrupt loss of the call's dependency.
+
+        Usually a pod of the dependency vanishes. A prerequisite only has its container restarted, because a new pod
+        could not return to the prerequisite's node.
+        """
+        return Stage.RESTARTED if call.dependency in self.prerequisites else Stage.GONE
+
+    def is_unmeasured(self, service: str) -> bool:
+        """Return whether a service is known to have no working requests of its own."""
+        return self.clients is not None and service not in self.clients.measured
+
+    def has_call(self, subject: Subject) -> bool:
+        """Return whether the call that `subject` names is known."""
+        return any(call.ends == (subject.service, subject.dependency) for call in self.calls)
+
+    def call(self, subject: Subject) -> ServiceCall:
+        """Return the call that `subject` names. Raises `KeyError` if there is none."""
+        return {call.ends: call for call in self.calls}[subject.service, subject.dependency]
+
+    def cell(self, subject: Subject) -> Cell | None:
+        """Return the cell that `subject` names, if the failure matrix has it."""
+        cells = self.services[subject.service].row.cells if subject.service in self.services else ()
+        return next((cell for cell in cells if cell.scenario is subject.scenario), None)
+
+    def limit_s(self, service: str, kind: FaultKind) -> float | None:
+        """Return the longest outage that the policy allows a service in a fault of this kind, if it has a limit."""
+        cell = self.cell(Subject(service, kind)) if isinstance(kind, Scenario) else None
+        return None if cell is None else cell.allowed_s
+
+    def revision(self, subject: Subject) -> str:
+        """Return a text that changes when a workload that `subject` is about changes."""
+        names = (subject.service, subject.dependency)
+        return "+".join(self.services[name].revision for name in names if name in self.services)
+
+    def needs(self, service: str, *, blocked: Collection[ServiceCall] = (), with_soft: bool = False) -> set[str]:
+        """Return the service and all that it calls, directly or not, without following the `blocked` calls.
+
+        A call that the caller was measured to work without is soft, and is followed only if `with_soft` is true.
+        """
+        calls = [call for call in self.calls if (with_soft or not call.soft) and call not in blocked]
+        reached = {service}
+        while further := {call.dependency for call in calls if call.caller in reached} - reached:
+            reached |= further
+        return reached
+
+    def callers_of(self, service: str) -> set[str]:
+        """Return the service and all that call it, directly or not."""
+        reached = {service}
+        while further := {call.caller for call in self.calls if call.dependency in reached} - reached:
+            reached |= further
+        return reached
+
+    def connected_to(self, services: Collection[str]) -> set[str]:
+        """Return the services that a journey through these may need: what they call, and who else calls that.
+
+        The latter may be the workers of a queue. Services that only share the Kubernetes API are not connected.
+        """
+        links = [set(call.ends) for call in self.calls if call.dependency != KUBERNETES_API]
+        reached = set(services)
+        while further := {end for link in links if link & reached for end in link} - reached:
+            reached |= further
+        return reached
+
+    def may_need(self, entries: Collection[str], services: Collection[str]) -> bool:
+        """Return whether a journey that connects to the services `entries` may need any of `services`.
+
+        If `entries` is empty, the journey's connections are unknown, and it may need any service.
+        """
+        return not self.connected_to(entries).isdisjoint(services) if entries else bool(services)
+
+    def nearest_first(self, services: Collection[str]) -> list[str]:
+        """Return the testable ones among these services and their dependencies. A caller precedes what it calls."""
+        needed = {dependency for service in services for dependency in self.needs(service, with_soft=True)}
+        own = (name for name, service in self.services.items() if name in needed and not service.unsupported_reason)
+        return sorted(own, key=lambda name: (-len(self.needs(name, with_soft=True)), name))
+
+    def is_root(self, service: str, failing: Collection[str]) -> bool:
+        """Return whether no dependency of `service` is `failing`, so that it may be the root cause of its failure.
+
+        A dependency that also calls `service`, directly or indirectly, does not count.
+        """
+        return (self.needs(service, with_soft=True) - self.callers_of(service)).isdisjoint(failing)
+
+    def may_evict_early(self, fault: PlannedFault) -> bool:
+        """Return whether the fault waits for an eviction, and may skip that while all requests succeed."""
+        return self.owns_cluster and fault.kind in (Scenario.NODE, Scenario.ZONE)
+
+    def nodes_of(self, fault: PlannedFault) -> set[str]:
+        """Return the nodes that a fault may disrupt.
+
+        A fault on nodes with an empty target hits the node of etcd's leader, which may be any control-plane node.
+        """
+        if fault.kind is Scenario.ZONE:
+            return {node for node, zone in self.zones.items() if zone in fault.targets}
+        return (set(filter(None, fault.targets)) or set(self.control_planes)) if fault.hits_nodes else set()
+
+    def origins(self, fault: PlannedFault, target: str) -> list[str]:
+        """Return the services that one target of a fault disturbs directly.
+
+        For a call, that is the caller. For a prerequisite, it is all of its callers. For a node or zone, it is the
+        testable services that have a Ready pod there.
+        """
+        if fault.kind is Stage.RESTARTED:
+            return sorted({call.caller for call in self.calls if call.dependency in self.prerequisites[target].aliases})
+        if not fault.hits_nodes:
+            return [target.partition("=")[0]]
+        nodes = self.nodes_of(fault) if target else set()
+        testable = {name: service for name, service in self.services.items() if not service.unsupported_reason}
+        return [name for name, service in testable.items() if not nodes.isdisjoint(service.nodes)]
+
+    def affected(self, fault: PlannedFault, target: str | None = None) -> set[str]:
+        """Return the services that a fault, or one of its targets, may disturb as far as the calls are known.
+
+        These are the services that it hits directly, those that share a workload with them, and all of their callers.
+        """
+        targets = fault.targets if target is None else [target]
+        origins = {origin for hit_target in targets for origin in self.origins(fault, hit_target)}
+        hit = {workload for origin in origins for workload in self.services[origin].row.workloads}
+        origins |= {name for name, service in self.services.items() if hit.intersection(service.row.workloads)}
+        return {caller for origin in origins for caller in self.callers_of(origin)}
+
+    def suspects(self, fault: PlannedFault, service: str) -> frozenset[str]:
+        """Return the fault's targets that may disturb requests to `service`, or all targets if `service` is empty."""
+        return frozenset(target for target in fault.targets if not service or service in self.affected(fault, target))
+
+    def called_services(self, fault: PlannedFault) -> list[str]:
+        """Return the NAMESPACE/NAME of the Services through which the fault's subjects call their dependencies."""
+        return sorted({self.call(subject).service for subject in fault.subjects})
+
+
+class Aim(NamedTuple):
+    """One thing that a fault hits.
+
+    `target` is the name of a node, a zone or a service, or `caller=dependency`. It is empty for the control-plane node
+    of etcd's leader.
+    """
+
+    kind: FaultKind
+    target: str
+    part: str = ""  # which workload is hit, if the target leaves that open
+
+    @classmethod
+    def of(cls, subject: Subject, target: str) -> Aim:
+        """Return what a fault on `target` hits in order to test `subject`."""
+        caller = subject.service if subject.kind is Stage.AWAY_AT_START else ""  # its target is the dependency
+        return cls(subject.kind, target, subject.workload or caller)
+
+
+def hits_nodes(kind: FaultKind) -> bool:
+    """Return whether a fault of this kind disrupts nodes, and not only pods or their calls."""
+    return isinstance(kind, Scenario) and not kind.traits.hits_one_workload
+
+
+def own_target(subject: Subject) -> str:
+    """Return the target that tests a subject: `caller=dependency` or a service. The subject must not be about nodes."""
+    if PROCEDURES[subject.kind].hits is Hits.CALL:
+        return f"{subject.service}={subject.dependency}"
+    return subject.dependency or subject.service
+
+
+@dataclass(frozen=True)
+class PlannedFault:
+    """One fault with its targets, as in `Aim`, and the subjects that it tests."""
+
+    kind: FaultKind
+    targets: tuple[str, ...]
+    subjects: tuple[Subject, ...]
+    outage_s: float = 0.0  # the longest estimated outage; infinite if one does not end by itself
+    recovery_s: float = 0.0  # the estimated time for which it stays in place
+    seconds: float = 0.0  # the estimated time from its preflight to its result
+    is_required: bool = False  # it is outside the time limit
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "kind", Stage(self.kind) if self.kind in list(Stage) else Scenario(self.kind))
+
+    @property
+    def procedure(self) -> Procedure:
+        """The steps and invariants of this kind of fault."""
+        return PROCEDURES[self.kind]
+
+    @property
+    def aims(self) -> list[Aim]:
+        """All that the fault hits."""
+        return list(dict.fromkeys(Aim.of(subject, self.target_of(subject)) for subject in self.subjects))
+
+    @property
+    def workload(self) -> str:
+        """The workload that it hits, if that shares its Service with others. Such a fault hits no other workload."""
+        return next((subject.workload for subject in self.subjects), "")
+
+    @property
+    def scenario(self) -> Scenario | None:
+        """Its column in the failure matrix; None for a stage."""
+        return self.kind if isinstance(self.kind, Scenario) else None
+
+    @property
+    def hits_nodes(self) -> bool:
+        """Whether it disrupts nodes."""
+        return hits_nodes(self.kind)
+
+    @property
+    def cuts_power(self) -> bool:
+        """Whether nodes fail in it without a warning."""
+        return self.hits_nodes and self.kind is not Scenario.DRAIN
+
+    def target_of(self, subject: Subject) -> str:
+        """Return the target that tests a subject."""
+        return self.targets[0] if self.hits_nodes else own_target(subject)
+
+    def subjects_of(self, target: str) -> tuple[Subject, ...]:
+        """Return the subjects that one of the targets tests."""
+        return tuple(subject for subject in self.subjects if self.target_of(subject) == target)
+
+    def subject_for(self, target: str, service: str) -> Subject:
+        """Return the subject whose fault would repeat what `target` did to `service`.
+
+        Among the subjects of the target, one that is about `service` is preferred.
+        """
+        if self.hits_nodes:
+            return Subject(service, self.scenario)
+        return min(self.subjects_of(target), key=lambda subject: subject.service != service)
+
+
+@dataclass(frozen=True)
+class Plan:
+    """The faults in the order in which they run, and the subjects that none of them tests."""
+
+    faults: Sequence[PlannedFault]
+    untested: Sequence[Untested]
+
+    @property
+    def seconds(self) -> float:
+        """The estimated duration of all faults."""
+        return sum(fault.seconds for fault in self.faults)

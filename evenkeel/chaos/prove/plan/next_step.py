@@ -1,0 +1,50 @@
+"""Chooses what a run does next. The plan is already in order, and has no fault that can't be measured."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from evenkeel.chaos.prove.plan.model import Plan, PlannedFault
+from evenkeel.chaos.result import PASS, Result
+
+MAX_FAULTS_IN_VAIN = 2  # the run ends after this many faults in a row could not start
+MAX_OVERLOADS = 4  # the run ends after this many faults in a row overloaded the cluster
+OVERLOADED = "the cluster stays overloaded; give it more CPU, or test fewer services at a time"
+
+
+class Watch(NamedTuple):
+    """Wait for late damage after the last fault. The late damage of other faults shows during the next fault."""
+
+
+class End(NamedTuple):
+    """End the run. It ends early if there is a `reason`."""
+
+    reason: str = ""
+
+
+def next_step(
+    plan: Plan, results: Sequence[Result], unhealthy: Sequence[str], *, has_watched: bool
+) -> PlannedFault | Watch | End:
+    """Return the next step, given the `results` of all faults and what is still `unhealthy` after the latest."""
+    if unhealthy and results[-1].starvation:
+        return End(OVERLOADED)
+    if unhealthy:
+        return End(f"the cluster is not healthy: {'; '.join(unhealthy)}; repair that, and run this again")
+    if plan.faults:
+        return plan.faults[0]
+    return Watch() if results and not has_watched else End()
+
+
+def reason_to_abort(results: Sequence[Result], *, is_namespace: bool) -> str:
+    """Return why a run must end at once, without waiting or restarting anything. It is empty if the run may go on.
+
+    `is_namespace` says that whole namespaces are tested, and not one service. Only then does a stop condition end the
+    run. A result has `starvation` if its fault overloaded the cluster.
+    """
+    if results[-1].stop_reason and is_namespace:
+        return "a stop condition ended an earlier fault"
+    if sum(result.injected is None for result in results[-MAX_FAULTS_IN_VAIN:]) == MAX_FAULTS_IN_VAIN:
+        return f"{MAX_FAULTS_IN_VAIN} faults in a row could not start"
+    overloads = sum(bool(result.starvation) and result.verdict != PASS for result in results[-MAX_OVERLOADS:])
+    return OVERLOADED if overloads == MAX_OVERLOADS else ""

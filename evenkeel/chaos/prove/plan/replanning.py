@@ -1,0 +1,172 @@
+"""Keeps the plan in step with the cluster: estimates again after each fault, and avoids what would be refused.
+
+A subject is one test of the plan. An `Aim` is one target of a fault together with the kind of the fault. A dry run
+makes a fault's safety checks without injecting it.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Collection, Iterable, Sequence
+
+from evenkeel.base.result.plan import Omission, Subject, Tested
+from evenkeel.base.timing import clock
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.prove.plan import experiments
+from evenkeel.chaos.prove.plan.model import Aim, Application, FaultKind, Plan, PlannedFault, hits_nodes
+from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
+from evenkeel.chaos.prove.plan.urgency import current_results
+
+NODES = ""  # stands for the nodes in a set of service names
+
+
+class Replanner:
+    """Makes plans that end by `deadline` on the monotonic clock. `earlier` has the results of earlier runs."""
+
+    def __init__(
+        self,
+        settings: Settings,
+        deadline: float,
+        earlier: Sequence[Tested],
+        required: Collection[FaultKind],
+        rights_advice: str,
+        *,
+        is_default_time: bool,
+    ) -> None:
+        self._settings = settings
+        self._deadline = deadline
+        self._is_default_time = is_default_time
+        self._earlier = earlier
+        self._required = required
+        self._due = set(required)
+        self._refused: dict[Aim, tuple[Omission, str]] = {}
+        self.unavailable: dict[FaultKind, str] = {}
+        self._rights_advice = rights_advice
+        self._unhealthy = {NODES}  # no dry run waits for these services again, nor for nodes that were never healthy
+        self._alone: set[Subject] = set()
+        self._slowdowns: dict[FaultKind, float] = {}
+        self._dry_runs: dict[tuple[Aim, ...], runner.DryRun] = {}
+
+    @property
+    def remaining_s(self) -> float:
+        """The seconds until the deadline."""
+        return self._deadline - clock.now()
+
+    def plan(
+        self,
+        application: Application,
+        subjects: Collection[Subject],
+        checked: int | None = None,
+        first: Collection[Subject] = (),
+    ) -> Plan:
+        """Return a plan for `subjects`, in which the faults of the subjects in `first` come first. This only reads.
+
+        The first `checked` faults, or all faults if it is None, get a dry run. If a dry run is refused, the plan is
+        made again without the refused targets.
+
+        Raises:
+            ClusterError: The cluster can't be read.
+        """
+        if checked is None:
+            self._exclude_unavailable_scenarios(application, subjects)
+        results = current_results(application, self._earlier)
+        while True:
+            constraints = Constraints(
+                seconds=self.remaining_s,
+                is_default_time=self._is_default_time,
+                refused=self._refused,
+                unavailable=self.unavailable,
+                alone=self._alone,
+                first=first,
+                required=self._required,
+                due=self._due,
+                slowdowns=self._slowdowns,
+                results=results,
+            )
+            plan = make_plan(application, subjects, constraints)
+            unchecked = [fault for fault in plan.faults[:checked] if tuple(fault.aims) not in self._dry_runs]
+            refused = next(
+                (fault for fault in plan.faults[:checked] if self.dry_run(application, fault).refusals), None
+            )
+            if refused is not None:
+                self._avoid(application, refused)
+            # New dry runs take time. After any, the plan is made once more with the time that is left now.
+            elif not unchecked:
+                return plan
+
+    def _exclude_unavailable_scenarios(self, application: Application, subjects: Collection[Subject]) -> None:
+        """Mark the kinds of fault that this cluster or account can't run as unavailable, by one dry run of each kind.
+
+        Otherwise their subjects could be reported as left out for lack of time, although more time would not help.
+        """
+        faults = make_plan(application, subjects, Constraints(unavailable=self.unavailable)).faults
+        for kind, fault in {fault.kind: fault for fault in reversed(faults)}.items():
+            dry_run = self.dry_run(application, fault)
+            if dry_run.not_applicable:
+                self.unavailable[kind] = dry_run.not_applicable
+            elif dry_run.lacks_rights and not experiments.is_namespaced(kind):  # other rights depend on the workload
+                self.unavailable[kind] = self._rights_advice
+
+    def dry_run(self, application: Application, fault: PlannedFault) -> runner.DryRun:
+        """Return the fault's dry run, which is kept until the next fault has run.
+
+        A dry run may wait for the services or nodes that it hits to become healthy. Those that stayed unhealthy are
+        remembered, and later dry runs don't wait for them again until one has been accepted.
+        """
+        aims = tuple(fault.aims)
+        if aims not in self._dry_runs:
+            hit = (
+                {NODES}
+                if fault.hits_nodes
+                else {name for target in fault.targets for name in application.origins(fault, target)}
+            )
+            dry_run = experiments.dry_run(application, fault, self._settings, may_wait=self._unhealthy.isdisjoint(hit))
+            if dry_run.is_unhealthy:
+                self._unhealthy |= hit
+            elif not dry_run.refusals:
+                self._unhealthy -= hit
+            self._dry_runs[aims] = dry_run
+        return self._dry_runs[aims]
+
+    def _avoid(self, application: Application, fault: PlannedFault) -> None:
+        """Keep a refused fault out of later plans.
+
+        Each of its aims gets a dry run of its own, and is excluded if that is refused. If every one is accepted alone,
+        the subjects get separate faults instead.
+        """
+        are_all_accepted_alone = True
+        for aim in fault.aims:
+            subjects = tuple(subject for subject in fault.subjects_of(aim.target) if Aim.of(subject, aim.target) == aim)
+            dry_run = self.dry_run(application, dataclasses.replace(fault, targets=(aim.target,), subjects=subjects))
+            are_all_accepted_alone &= not dry_run.refusals
+            if dry_run.lacks_rights:
+                self._refused[aim] = Omission.NOT_APPLICABLE, self._rights_advice
+            elif dry_run.refusals:
+                omission = Omission.NOT_APPLICABLE if dry_run.not_applicable else Omission.REFUSED
+                self._refused[aim] = omission, "; ".join(dry_run.refusals)
+        if are_all_accepted_alone:
+            self.separate(fault.subjects)
+
+    def separate(self, subjects: Iterable[Subject]) -> None:
+        """Give each of `subjects` a fault of its own from now on."""
+        self._alone.update(subjects)
+
+    def credit(self, fault: PlannedFault, seconds: float) -> None:
+        """Note that a required fault has run, and move the deadline by its `seconds`."""
+        self._due.discard(fault.kind)
+        self._deadline += seconds
+
+    def learn_from(self, fault: PlannedFault, seconds: float | None) -> None:
+        """Update the duration estimates after a fault, and forget the dry runs, because pods may have moved.
+
+        `seconds` is how long the fault took, or None if that is not typical of its kind.
+        """
+        if seconds is not None:
+            # `fault.seconds` already includes the earlier slowdown, so the new ratio is multiplied with it.
+            slowdown = self._slowdowns.get(fault.kind, 1.0)
+            self._slowdowns[fault.kind] = max(1.0, slowdown * seconds / fault.seconds)
+        self._dry_runs.clear()
+        # Such a fault moves pods. A node that was refused because of its pods may now be accepted, so try it again.
+        if fault.scenario is not None:
+            self._refused = {aim: why for aim, why in self._refused.items() if not hits_nodes(aim.kind)}

@@ -1,0 +1,109 @@
+"""Finds the targets on which a fault tests a subject the way that its estimate assumes.
+
+A subject is one test of the plan: a kind of fault for one service, or for one of its dependencies.
+"""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from evenkeel.base.result.matrix import Cell, Effect, Scenario
+from evenkeel.base.result.measurement import estimate_for_target, is_worst_case
+from evenkeel.base.result.plan import Stage, Subject
+from evenkeel.chaos.context.application import TEMPLATE_KINDS
+from evenkeel.chaos.prove.plan.model import Application, Service, hits_nodes, own_target
+
+
+class UnsupportedError(Exception):
+    """No fault can test the subject. The message says why."""
+
+
+def targets_for(application: Application, subject: Subject) -> list[str]:
+    """Return the targets on which a fault would test `subject`. A fault on any one of them is enough.
+
+    A subject is a scenario for one service or dependency. For a fault on nodes, the targets are names of nodes or
+    zones. Any other fault has one target: the name of a service, or `caller=dependency`.
+
+    Raises:
+        UnsupportedError: There is none.
+    """
+    service = application.services.get(subject.service)
+    is_current = subject in application.by_workload(replace(subject, workload=""))
+    if service is None or not is_current or (subject.dependency and not application.has_call(subject)):
+        raise UnsupportedError("it has disappeared during the run")
+    if service.unsupported_reason:
+        raise UnsupportedError(service.unsupported_reason)
+    if subject.kind in (Stage.GONE, Stage.AWAY_AT_START):
+        _require_own(application, subject)
+    elif subject.kind is Stage.RESTARTED:
+        _require_restartable(application.prerequisites.get(subject.dependency))
+    elif subject.dependency and not application.call(subject).reference:
+        raise UnsupportedError("no Service selects the dependency, so the calls to it can't be disturbed")
+    if subject.scenario is Scenario.ROLLOUT and service.kind not in TEMPLATE_KINDS:
+        raise UnsupportedError(f"a {service.kind} has no pod template to change; test its update with `chaos.patched`")
+    if not hits_nodes(subject.kind):
+        return [own_target(subject)]
+    if not service.row.probed_as:
+        raise UnsupportedError("no Service selects its pods, so a fault on nodes would measure nothing of it")
+    if (cell := application.cell(subject)) is None:
+        raise UnsupportedError("the failure matrix no longer has that cell")
+    return _nodes_or_zones(application, service.nodes, cell)
+
+
+def _require_restartable(prerequisite: Service | None) -> None:
+    """Raise `UnsupportedError` unless the prerequisite's container can be restarted without losing its files."""
+    if prerequisite is None:
+        raise UnsupportedError("the prerequisite has been replaced during the run")
+    if prerequisite.unsupported_reason:
+        raise UnsupportedError(prerequisite.unsupported_reason)
+    if not prerequisite.has_data_volume:
+        raise UnsupportedError("a restart would erase the prerequisite's files; give it a volume, such as an emptyDir")
+
+
+def _require_own(application: Application, subject: Subject) -> None:
+    """Raise `UnsupportedError` unless the subject's dependency is a service under test that can be taken away."""
+    if subject.dependency in application.prerequisites:
+        raise UnsupportedError("a prerequisite is only made silent and slow, and restarted")
+    dependency = application.services.get(subject.dependency)
+    if dependency is None:
+        raise UnsupportedError("the dependency is outside the namespace, so only the calls to it are disturbed")
+    if dependency.unsupported_reason:
+        raise UnsupportedError(dependency.unsupported_reason)
+    call = application.call(subject)
+    if subject.kind is Stage.AWAY_AT_START and (call.to_pods or not call.service):
+        raise UnsupportedError("the dependency is not called through one Service")
+
+
+def _nodes_or_zones(application: Application, hosts: frozenset[str], cell: Cell) -> list[str]:
+    """Return the nodes or zones whose failure tests a cell. `hosts` are the nodes that run the service's pods.
+
+    The cell is the estimated outage of one service in one scenario. The estimate's worst cases are preferred, and among
+    them those that run a pod of the service. An empty name stands for the control-plane node of etcd's leader. Raises
+    `UnsupportedError` if nothing fits.
+    """
+    if cell.scenario is Scenario.ZONE:
+        kind = "Zone"
+        candidates = set(application.zones.values()) - {""}
+        hosting = candidates & {application.zones.get(node) for node in hosts}
+    else:
+        kind = "Node"
+        workers = (application.zones.keys() | hosts) - application.control_planes
+        candidates = set(application.control_planes) if cell.scenario is Scenario.CONTROL_PLANE else workers
+        hosting = candidates & hosts
+    worst = {name for name in candidates if is_worst_case(cell, f"{kind} {name}")}
+    is_caused_by_dependency = bool(cell.chain)
+    if is_caused_by_dependency and hosting and not hosting & worst:
+        # The worst case would hit only the dependency, so take the worst of those that run the service itself.
+        severities = {name: estimate_for_target(cell, f"{kind} {name}").severity for name in hosting}
+        chosen = {name for name in hosting if severities[name] == max(severities.values())}
+    elif cell.effect not in (Effect.OK, Effect.UNKNOWN):  # the estimate predicts harm
+        chosen = (hosting & worst) or worst
+    elif cell.scenario is Scenario.CONTROL_PLANE and not hosting:
+        chosen = {"", *candidates}  # the cell claims that the service runs on without any one of them
+    else:
+        chosen = (hosting & worst) or hosting
+    if not chosen:
+        raise UnsupportedError(
+            "its pods are in no known zone" if kind == "Zone" else "its worst case is on a control-plane node"
+        )
+    return sorted(chosen)

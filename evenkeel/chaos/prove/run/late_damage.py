@@ -1,0 +1,91 @@
+"""Notices a service that breaks only some time after a fault, while the run has gone on to other services.
+
+A `trial` is the record of one fault, a subject is one test of the plan, and a sighting is a weakness that is not yet
+confirmed. A bystander is a service that failed during a fault although it is not known to need the fault's target.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from evenkeel.base.result.plan import Invariant, Subject, Weakness, WeaknessKind
+from evenkeel.chaos.prove.judge import control_group
+from evenkeel.chaos.prove.judge.trial import Sighting, Trial
+from evenkeel.chaos.prove.plan.durations import WATCH_S
+from evenkeel.chaos.prove.plan.model import Application
+from evenkeel.chaos.prove.run.repair import CURE_TIMEOUT_S, Repairer
+
+LAST_WATCH_S = 20.0  # after the last fault, which no other follows
+
+
+class _Disturbance(NamedTuple):
+    subject: Subject
+    experiment: int
+    healthy: float
+
+
+class LateDamage:
+    """Remembers the latest fault that disturbed each service, so that a later failure can be traced to that fault.
+
+    When the fault is repeated, the run watches for as long as the damage took to appear the first time.
+    """
+
+    def __init__(self, repairer: Repairer) -> None:
+        self._repairer = repairer
+        self._latest: dict[str, _Disturbance] = {}
+        self._is_overloaded = False
+        self._bystanders: set[str] = set()  # those that began to fail with the latest fault, and their callers
+
+    def note(self, application: Application, trial: Trial, experiment: int) -> None:
+        """Remember which services a trial has disturbed. `experiment` is the index of its fault in the run.
+
+        Also remember the trial's bystanders, and whether it overloaded the cluster.
+        """
+        self._is_overloaded = bool(control_group.overload(trial, application))
+        suspects = (sighting.weakness.service for sighting in control_group.bystanders(trial, application))
+        self._bystanders = {caller for name in suspects for caller in application.callers_of(name)}
+        for target in trial.fault.targets:
+            for service in application.affected(trial.fault, target):
+                subject = trial.fault.subject_for(target, service)
+                self._latest[service] = _Disturbance(subject, experiment, trial.healthy)
+
+    def sightings(self, application: Application) -> Iterator[Sighting]:
+        """Restart the services that had recovered and keep failing now, and yield a weakness for each.
+
+        Each weakness is traced to the latest fault that disturbed the service. It names a dependency only if the
+        restart cured the service.
+
+        After an overload nothing is done, because healthy services fail too and a restart adds load.
+        """
+        traffic = self._repairer.traffic
+        failing = (traffic.failing() - self._repairer.broken) & {*self._latest, *self._bystanders}
+        if self._is_overloaded or not failing:
+            return
+        traffic.wait_until_steady(failing, CURE_TIMEOUT_S)
+        requests = {
+            client.service: client for client in traffic.requests() if client.service in failing and client.is_failing
+        }
+        for service, has_helped in self._repairer.restart(application, requests).items():
+            if service not in self._latest:
+                continue  # it has failed as a bystander of the latest fault
+            subject, experiment, healthy = self._latest[service]
+            first = next(call for call in requests[service].history.calls if call.error)
+            after_s = max(0.0, first.start - healthy)
+            # If that fault hit another service, this one was disturbed as its caller.
+            dependency = subject.dependency or (subject.service if subject.service != service else "")
+            yield Sighting(
+                weakness=Weakness(
+                    WeaknessKind.NO_RECOVERY,
+                    service,
+                    dependency if has_helped else "",
+                    f"{requests[service].label} began to fail ({first.error}) {after_s:.0f} s after the fault was over",
+                    application.services[service].culprit,
+                    experiments=[experiment],
+                    invariant=Invariant.RECOVERY,
+                ),
+                subject=subject,
+                requests=requests[service],
+                lasts=True,
+                watch_s=after_s + WATCH_S,
+            )

@@ -1,0 +1,353 @@
+"""Restarts what a fault has left broken, so that the fault can be repeated and no later one is blamed.
+
+A `trial` is the record of one fault. A journey is a function of the user that acts as a client, and its `entries` are
+the services to which it connects. Its work is what the application has accepted from it, such as orders. Work is lost
+if the journey's check of it never passes, and a `Settlement` counts that. A journey is stalled if its calls succeed but
+its new work keeps being lost. It is given up if nothing has cured it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from math import ceil, inf
+
+from evenkeel.base import progress
+from evenkeel.base.result.plan import Invariant
+from evenkeel.base.timing import clock
+from evenkeel.base.timing.waiting import run_concurrently
+from evenkeel.chaos.clients.functions.journeys import Settlement
+from evenkeel.chaos.clients.probes.service_requests import WARM_UP_S
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.prove.judge.trial import Requests, Trial
+from evenkeel.chaos.prove.plan import durations
+from evenkeel.chaos.prove.plan.model import Application, PlannedFault
+from evenkeel.chaos.prove.plan.scenarios import Hits
+from evenkeel.chaos.prove.run import health
+from evenkeel.chaos.prove.run.traffic import PlanTraffic
+from evenkeel.kube.clusters.cluster import ClusterError
+
+CURE_TIMEOUT_S = 20.0
+# A sample of new work is large enough to expect this many losses. It then has none by chance in under 1% of all cases.
+EXPECTED_LOSSES = 5
+LOST_BY_RESTART = "a healthy service had to be restarted, which may itself have lost the work"
+STALLED = "none has been done since an earlier fault"
+
+
+@dataclass
+class Repairer:
+    """Tracks the broken services and journeys, and restarts services to cure them.
+
+    Pods are deleted gracefully, and one at a time for each workload. A healthy service is tried as a cure only if the
+    plan includes a rollout of that service anyway.
+    """
+
+    settings: Settings
+    traffic: PlanTraffic
+    has_time: Callable[[], bool] = lambda: True  # whether the run has time left to search for a cure
+    was_interrupted: Callable[[], bool] = lambda: False
+    rolled_out: Collection[str] = ()  # the plan replaces their pods anyway, so they may be restarted while healthy
+    broken: set[str] = field(default_factory=set)  # the services that nothing could cure, so that nobody waits for them
+    broken_before: set[str] | None = None  # those of them that have failed since before the first fault
+    stalled: set[str] = field(default_factory=set)  # the journeys whose work is not done any more
+    restarted: set[str] = field(default_factory=set)
+    cures: dict[str, str] = field(default_factory=dict)  # by journey, the service whose restart has cured it before
+    problems: list[str] = field(default_factory=list)
+    undisturbed_since: float = -inf  # the next fault is not to blame for earlier work
+    _tried: set[str] = field(default_factory=set)  # the healthy services that were restarted after the latest fault
+    _searched_in_vain: set[str] = field(default_factory=set)  # the journeys for which every restart was tried
+    _no_correction: set[tuple[str, frozenset[str]]] = field(default_factory=set)  # restarts that fixed no work
+
+    def note_baseline(self, requests: Collection[Requests]) -> None:
+        """Before a fault, mark the failing services as broken, and unmark those that have recovered.
+
+        A broken service stays broken while it has an unready pod. `broken_before` keeps only the services that have
+        been broken before every fault so far. Journeys that fail or are stalled are given up.
+        """
+        self._note_journeys(requests)
+        failing = {client.service for client in requests if client.is_failing and not client.journey}
+        self.broken = failing | (self.broken & self.traffic.unready())
+        self.broken_before = self.broken & (self.broken if self.broken_before is None else self.broken_before)
+
+    def note_end(self) -> None:
+        """Count as broken what keeps failing at the end of the run. A pod may just be starting."""
+        self.traffic.wait_until_steady(self.traffic.failing() - self.broken, CURE_TIMEOUT_S)
+        self.broken = self.traffic.failing()
+        self._note_journeys(self.traffic.requests())
+
+    def _note_journeys(self, requests: Iterable[Requests]) -> None:
+        self.traffic.given_up = {
+            client.name for client in requests if client.journey and client.is_failing
+        } | self.stalled
+
+    def after(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
+        """Restart what a fault has left broken, and check the journeys' work. Return the trial with the results.
+
+        The failing services are restarted first. If some stay broken, their dependencies are restarted in turn, unless
+        the cluster is overloaded. The journeys are repaired last.
+        """
+        progress.report("checking the work, and repairing any damage")
+        traffic, affected = self.traffic, application.affected(trial.fault)
+        self._tried.clear()
+        suspects = _curable(application, trial.fault) & {*trial.failing} & traffic.unsteady()
+        trial = replace(
+            trial, restarted=self.restart(application, suspects, durations.broken_callers(application, trial.fault))
+        )
+        stuck = set() if is_overloaded else affected & {*trial.failing} & traffic.failing()
+        restarts = self._restart_dependencies(application, stuck, trial.restarted)
+        cured_by = {service: name for name, services in restarts.items() for service in services}
+        # A failing service that the fault should not have affected is not marked as broken. `LateDamage` looks at it
+        # later.
+        self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)
+        incurable = sorted(name for name in self.broken if trial.restarted.get(name) is False)
+        trial = replace(trial, cured_by=cured_by, incurable=incurable)
+        return self._after_services(application, trial, is_overloaded=is_overloaded)
+
+    def _after_services(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
+        """Repair the failing journeys, check the work of all journeys, and return the trial with the results.
+
+        Lost work is not held against the fault if a healthy service that the journey needs was restarted meanwhile. For
+        lost work that nothing explains, callers are restarted to see whether they only had stale state. In an
+        overloaded cluster, neither that nor the repair of failing journeys is tried.
+        """
+        revived, dead = ({}, set[str]()) if is_overloaded else self._revive(application, trial)
+        restarted_healthy = set(self._tried)  # each may have lost work of the journeys that need it
+        # A journey may have had nothing accepted during the fault. Only new work shows that its worker is stuck.
+        until = self.traffic.await_new_work(max(trial.healthy, self.undisturbed_since))
+        work, resumed = self._settle(application, trial, until)
+        work |= {
+            name: settlement._replace(lost=0, problem=LOST_BY_RESTART)
+            for name, settlement in work.items()
+            if settlement.lost and application.may_need(self.traffic.entries(name), restarted_healthy)
+        }
+        given_up = dead | self.stalled
+        self.traffic.given_up |= given_up
+        losing = {name for name, settlement in work.items() if settlement.lost and not settlement.problem}
+        checks_integrity = Invariant.INTEGRITY in trial.fault.procedure.invariants and not is_overloaded
+        unexplained = losing - resumed.keys() - given_up
+        return replace(
+            trial,
+            work=work,
+            resumed=revived | resumed,
+            stalled=sorted(resumed.keys() - revived.keys()),
+            corrected_by=self._correct(application, trial, unexplained, until) if checks_integrity else {},
+            incurable=[*trial.incurable, *sorted(given_up & self._searched_in_vain)],
+        )
+
+    def restart(
+        self, application: Application, failing: Collection[str], known: Collection[str] = ()
+    ) -> dict[str, bool]:
+        """Restart the failing services, dependencies before their callers. Return whether each restart has helped.
+
+        A caller that recovers together with its dependency is not restarted, and is not in the result. `known` has
+        services that are known not to recover, which are treated as failing from the start.
+        """
+        traffic = self.traffic
+        helped: dict[str, bool] = {}
+        left, tried = {*failing, *known}, set[str]()
+        while roots := [name for name in sorted(left - tried) if application.is_root(name, left)]:
+            tried.update(roots)
+            progress.record(f"restarting what does not recover by itself: {', '.join(roots)}")
+            restarted = run_concurrently(partial(self._restart, application), roots)
+            done = [name for name in roots if restarted[name]]
+            now = clock.now()
+            traffic.wait_until_steady(done, WARM_UP_S, since=now)
+            # Give the callers time to recover only if all restarted services work again.
+            traffic.wait_until_steady(left, CURE_TIMEOUT_S if traffic.failing().isdisjoint(done) else 0, since=now)
+            left &= traffic.failing()
+            helped |= {name: name not in left for name in done}
+        self.broken |= left
+        return helped
+
+    def _restart_dependencies(
+        self, application: Application, stuck: set[str], restarted: Collection[str]
+    ) -> dict[str, set[str]]:
+        """Restart the `stuck` services and their dependencies one by one, until none is stuck any more.
+
+        The services in `restarted` are skipped. Return, for each service that was tried, the services that its restart
+        has cured.
+        """
+        cured: dict[str, set[str]] = {}
+        roots = [name for name in stuck if application.is_root(name, stuck)]
+        for name in self._candidates(application.nearest_first(roots), {*restarted, *application.failing}):
+            if not (left := stuck.difference(*cured.values())):
+                break
+            if not self._try_restart(application, name):
+                return cured | {name: set()}
+            self.traffic.wait_until_steady(left, CURE_TIMEOUT_S, since=clock.now())
+            cured[name] = left - self.traffic.failing()
+        return cured
+
+    def _settle(
+        self, application: Application, trial: Trial, until: float
+    ) -> tuple[dict[str, Settlement], dict[str, str]]:
+        """Check the work that was accepted up to the time `until`, and try to cure the journeys that keep losing work.
+
+        Return two mappings by the name of a journey: the result of the check, and the service whose restart made the
+        journey's work succeed again.
+        """
+        # A stalled journey with known services needs no result, because those services get no more faults. If its
+        # services are unknown, this fault may have hit them, so its work is reported as impossible to judge.
+        work = {name: Settlement(0, 0, STALLED) for name in self.stalled if not self.traffic.entries(name)}
+        work |= self.traffic.settle(until, {*self.stalled, *self.traffic.given_up})
+        losing = {name: settlement for name, settlement in work.items() if settlement.lost and not settlement.problem}
+        # To tell whether a journey still loses work, wait for so many new calls that `EXPECTED_LOSSES` would be lost.
+        samples = {
+            name: ceil(EXPECTED_LOSSES * settlement.accepted / settlement.lost) for name, settlement in losing.items()
+        }
+        # Work from before this time is not checked after the next fault. The work of the new calls is checked, so that
+        # the next fault has something stored that it can lose.
+        self.undisturbed_since = max(self.undisturbed_since, clock.now() if losing else trial.healthy)
+
+        def stalled(journeys: Collection[str]) -> set[str]:
+            return self.traffic.stalled({name: samples[name] for name in journeys})
+
+        resumed, incurable = self._search_cure(application, trial, stalled(samples), stalled)
+        self.stalled |= incurable
+        # Work that seemed lost may only have been waiting for the restarted service, so check it again.
+        if resumed:
+            again = self.traffic.settle_again(resumed, until)
+            work |= {name: again[name] for name in resumed if again[name].lost < work[name].lost}
+        return work, resumed
+
+    def _correct(self, application: Application, trial: Trial, losing: set[str], until: float) -> dict[str, str]:
+        """Restart callers of the fault's targets, to see whether the failed checks of the `losing` journeys then pass.
+
+        `losing` names the journeys whose accepted work seems to be lost. If their checks pass after a restart, the work
+        was not lost, and the caller only had stale state such as a cache. Return, for each such journey, the caller
+        whose restart has helped. A restart that helps no journey is not tried again after a fault on the same
+        dependencies.
+        """
+        corrected: dict[str, str] = {}
+        hit = {name for target in trial.fault.targets for name in application.origins(trial.fault, target)}
+        callers = sorted(_curable(application, trial.fault) - hit)
+        for name in self._candidates(callers, {*trial.restarted, *application.failing}):
+            hit_dependencies = frozenset(hit & application.needs(name, with_soft=True))
+            attempt = name, hit_dependencies
+            still_losing = losing - corrected.keys()
+            journeys = {
+                journey for journey in still_losing if application.may_need(self.traffic.entries(journey), [name])
+            }
+            if journeys and attempt not in self._no_correction and self._try_restart(application, name):
+                rechecked = self.traffic.settle_again(journeys, until)
+                corrected |= {journey: name for journey, work in rechecked.items() if not (work.lost or work.problem)}
+                if name not in corrected.values():
+                    self._no_correction.add(attempt)
+        return corrected
+
+    def _revive(self, application: Application, trial: Trial) -> tuple[dict[str, str], set[str]]:
+        """Cure the journeys that keep failing although their services look healthy.
+
+        Return whose restart has cured each journey, and those that nothing has cured.
+        """
+        broken = self.broken.intersection(trial.failing)
+        journeys = (requests for requests in trial.requests if requests.journey and requests.is_failing)
+        failed = {journey.name for journey in journeys if not application.may_need(journey.entries, broken)}
+        if not failed:
+            return {}, set()
+        failing = partial(self.traffic.failing_journeys, timeout_s=CURE_TIMEOUT_S)
+        # If services were just restarted, give the journeys time to recover. One that does is credited to the service
+        # that cured it after an earlier fault, if that service was among the restarted ones.
+        left = failing(failed, timeout_s=CURE_TIMEOUT_S if trial.restarted else 0)
+        as_before = {name: self.cures[name] for name in failed - left if self.cures.get(name) in trial.restarted}
+        cured, left = self._search_cure(application, trial, left, failing)
+        return as_before | cured, failing(left)
+
+    def _search_cure(
+        self, application: Application, trial: Trial, broken: set[str], still_broken: Callable[[set[str]], set[str]]
+    ) -> tuple[dict[str, str], set[str]]:
+        """Restart one service after another until the `broken` journeys work again.
+
+        `still_broken` returns those of the given journeys that don't work yet. Return the service that has cured each
+        journey, and the journeys that remain broken.
+
+        If every possible cure was tried, the remaining journeys are remembered as incurable.
+        """
+        cured: dict[str, str] = {}
+        entries = [self.traffic.entries(journey) for journey in broken]
+        earlier = {self.cures[journey] for journey in broken if journey in self.cures}
+        likeliest_first = _possible_cures(application, trial.fault, entries, earlier)
+        spared = {*trial.restarted, *application.failing}
+        untried = set(likeliest_first) - spared
+        # If a broken journey connects to only one service, that service counts as unhealthy. It may then be restarted
+        # even if the plan has no rollout of it.
+        unhealthy = {name for known in entries if len(known) == 1 for name in known}
+        for name in self._candidates(likeliest_first, spared, unhealthy):
+            if not broken or not self._try_restart(application, name):
+                break
+            untried.remove(name)
+            cured |= dict.fromkeys(broken - still_broken(broken), name)
+            broken = broken - cured.keys()
+        self.cures |= cured
+        if not untried:
+            self._searched_in_vain |= broken
+        return cured, broken
+
+    def _candidates(
+        self, names: Iterable[str], spared: Collection[str], unhealthy: Collection[str] = ()
+    ) -> Iterator[str]:
+        """Yield those of `names` that may be restarted, for as long as the run has time.
+
+        A service may be restarted if it is `unhealthy` or the plan rolls it out anyway, unless it is `spared`.
+        """
+        for name in names:
+            if (name in self.rolled_out or name in unhealthy) and name not in spared and self.has_time():
+                yield name
+
+    def _try_restart(self, application: Application, name: str) -> bool:
+        """Restart a service, and the callers that don't survive that. Return whether all have been restarted."""
+        progress.record(f"restarting {name}, to see whether that helps")
+        self._tried.add(name)
+        callers = [call.caller for call in application.calls if call.breaks_caller and call.dependency == name]
+        testable = [caller for caller in callers if not application.services[caller].unsupported_reason]
+        return all(self._restart(application, service) for service in (name, *testable))
+
+    def _restart(self, application: Application, name: str) -> bool:
+        """Restart the pods of one service. Return False if that failed or the run was interrupted."""
+        self.restarted.add(name)
+        try:
+            for app in application.services[name].apps:
+                health.restart(self.settings, app, self.was_interrupted)
+        except ClusterError as error:
+            self.problems.append(str(error))
+            return False
+        finally:
+            self.undisturbed_since = clock.now()
+        return not self.was_interrupted()
+
+
+def _possible_cures(
+    application: Application, fault: PlannedFault, entries: Sequence[Collection[str]], earlier: Collection[str]
+) -> list[str]:
+    """Return the services whose restart may cure some broken journeys, the likeliest first.
+
+    `entries` has the entry services of each journey. The services in `earlier`, which have cured these journeys before,
+    come first. Among the rest, workers precede workloads with a Service. Last come the callers that the fault should
+    not have disturbed, such as a worker that got stuck late after an earlier fault.
+    """
+    curable = _curable(application, fault)
+    disturbed = {name for name in curable if any(application.may_need(known, [name]) for known in entries)}
+    connected = application.connected_to({entry for known in entries for entry in known})
+    undisturbed = (connected & _callers(application)) - application.affected(fault)
+    likeliest_first = sorted(
+        disturbed or curable,
+        key=lambda name: (name not in earlier, bool(application.services[name].app.service), name),
+    )
+    return [*likeliest_first, *sorted(undisturbed)]
+
+
+def _curable(application: Application, fault: PlannedFault) -> set[str]:
+    """Return the services that a restart may cure after this fault.
+
+    These are the affected services that call another service, and the targets of a fault on the service itself. A
+    target whose pods the fault has already replaced is left out.
+    """
+    replaced = fault.targets if fault.procedure.replaces_pods else ()
+    targets = fault.targets if fault.procedure.hits is Hits.ITSELF else ()
+    return (application.affected(fault) & _callers(application)).union(targets).difference(replaced)
+
+
+def _callers(application: Application) -> set[str]:
+    """Return the testable services that call another."""
+    return {call.caller for call in application.calls if not application.services[call.caller].unsupported_reason}

@@ -1,0 +1,446 @@
+"""The clients that run from the first fault to the last, and the record of the application's pods.
+
+A client is a probe, a request of the locustfile, or a journey, which is a function of the user. A journey's work is
+what the application has accepted from it. To settle it is to run the journey's checks, and it is lost if they never
+pass. A client is steady if its latest calls have succeeded. `_rows` maps each Kubernetes Service to the name of the
+service under test that it belongs to.
+"""
+
+from __future__ import annotations
+
+import copy
+import dataclasses
+from collections import Counter
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from contextlib import ExitStack, contextmanager
+from math import inf
+
+from msgspec.structs import replace
+
+from evenkeel.base import progress
+from evenkeel.base.profile import on_kind
+from evenkeel.base.result.services import Evidence, ServiceResult
+from evenkeel.base.timing import clock
+from evenkeel.base.timing.waiting import attempts, wait_until
+from evenkeel.chaos.clients.addresses import relay
+from evenkeel.chaos.clients.addresses.process import forwarder
+from evenkeel.chaos.clients.backoff import Backoff
+from evenkeel.chaos.clients.functions.burst import Burst
+from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement, require_address
+from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.clients.probes import network_policy, placements, routes, served, service_requests, startup
+from evenkeel.chaos.clients.probes.probe_pods import LIFETIME_S
+from evenkeel.chaos.clients.probes.served import Sent
+from evenkeel.chaos.clients.probes.service_requests import HANG_S, WARM_UP_S, Sender
+from evenkeel.chaos.clients.traffic import locustfile
+from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
+from evenkeel.chaos.context import application as workloads
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.history.calls import by_name
+from evenkeel.chaos.history.follower import Follower
+from evenkeel.chaos.history.pod_lives import PodLife, PodLives
+from evenkeel.chaos.prove.judge.trial import Requests
+from evenkeel.chaos.prove.plan.model import Application, Clients
+from evenkeel.kube.objects.networking import Service
+from evenkeel.kube.rest import Rest, resource_path
+
+POLL_S = 0.5
+MAX_LAG_S = 5.0  # a probe pod whose log is older is replaced
+SAMPLE_TIMEOUT_S = 30.0
+NEW_CALLS = 2
+RECHECK_PATIENCE_S = 8.0
+DNS = replace(routes.DNS_TARGET, name="cluster DNS", interval_s=service_requests.HEALTH_INTERVAL_S)
+
+
+class PlanTraffic:
+    """Requests to every service, and the policy's journeys. Nothing is sent before `start`, or after `close`."""
+
+    def __init__(self, settings: Settings, application: Application) -> None:
+        cluster = settings.open_cluster()
+        self._settings = settings
+        self._profile = settings.load_profile()
+        self._services = {
+            name: service for name, service in application.services.items() if not service.unsupported_reason
+        }
+        self._rows = {alias: name for name, service in self._services.items() for alias in service.aliases}
+        probed = [service.app for service in self._services.values() if service.app.service]
+        self.context = ExperimentContext(cluster, Rest.for_cluster(cluster), probed)
+        self.ignored: set[str] = set()  # the services that somebody else has broken during the run
+        self.given_up: set[str] = set()  # the journeys that stay broken, so that nobody waits for them
+        self.targets: Sequence[Target] = ()
+        self.clients = self._expected_clients(application)
+        self.responses: dict[str, ServiceResult] = {}  # by service, before any fault
+        self._journeys = [Journey(reference, backoff=Backoff()) for reference in self._profile.journeys]
+        self._overlapping: list[Journey] = []
+        self._services_by_port: dict[int, str] = {}
+        self._locust: UserTraffic | None = None
+        self._stack = ExitStack()
+        self._sending = self._stack.enter_context(ExitStack())
+        self._sender: Sender | None = None
+        self._sender_started = self._started = clock.now()
+        self._sent: Counter[str] = Counter()
+        self._failed: Counter[str] = Counter()
+
+    def _expected_clients(self, application: Application) -> Clients:
+        """Return what the clients can measure if all of their requests succeed.
+
+        A service is measured if a probe pod can reach its Service, if `--app-url` is given, or if the policy has probes
+        for it. `accepted` has the services that the policy allows to stay untested. `has_own` says that the user has
+        clients or checks of their own, which may notice a fault on any service.
+        """
+        settings, profile = self._settings, self._profile
+        has_route = set(service_requests.allowed_routes(profile)) - {routes.DNS}
+        probed = frozenset(
+            name
+            for name, service in self._services.items()
+            if (has_route and service.app.service) or settings.app_url or service.aliases & profile.probes.keys()
+        )
+        accepted = frozenset(
+            name
+            for name, service in application.services.items()
+            if profile.accepts_untested(name, *service.aliases, *(ref.split()[-1] for ref in service.row.workloads))
+        )
+        own = (profile.journeys, profile.objectives, settings.data_url, locustfile.configured(settings, profile))
+        return Clients(measured=probed, serving=probed, has_own=any(own), accepted=accepted)
+
+    def start(self) -> None:
+        """Begin to follow the pods, to send requests and to run the journeys.
+
+        Raises:
+            ProbeError, JourneyError: The policy has a request or a journey that can't be used.
+            ClusterError: A request to the API failed, or no probe pod starts.
+        """
+        rest = self.context.rest
+        members = {name: workloads.any_owns(rest, service.apps) for name, service in self._services.items()}
+        self._lives = PodLives(members)
+        self._follower = Follower(rest, self._lives, nodes=False)
+        self._stack.callback(self._follower.stop)
+        self._follower.start()
+        relay.connect_policy(self._settings)
+        if on_kind.applies(self._settings.cluster, self._settings.environment):
+            self._require_addresses()
+        self._services_by_port = self._entry_ports() if self._journeys else {}
+        for journey in self._journeys:
+            self._stack.callback(journey.stop)
+            journey.start()
+        progress.report("starting the clients")
+        warm_at = clock.now() + WARM_UP_S
+        choice = service_requests.requests_for(self.context, self._profile)
+        # A probe of an additional port (`further_port`) may go to a Service that is not under test, and is dropped.
+        own = [target for target in choice.targets if not target.further_port or target.service in self._rows]
+        self.targets = service_requests.as_real_clients(own)
+        self.keep_sending()
+        assert self._sender is not None
+        sent = service_requests.first_responses(self._sender, max(HANG_S + 2, warm_at - clock.now()))
+        self._note_responses([*choice.rejected, *sent])
+        self._warn_if_blocked([*choice.rejected, *sent])
+        # Keep only the probes that have succeeded. The failures of any other would look like damage from the first
+        # fault.
+        self.targets = [request.target for request in sent if request.has_succeeded]
+
+    def _entry_ports(self) -> dict[int, str]:
+        """Return the service behind each port by which this machine can reach one: an address, or a node port."""
+        paths = {resource_path("services", app.namespace) for app in self.context.applications}
+        services = [service for path in paths for service in self.context.rest.items(path, Service)]
+        ports = {port.node_port: "/".join(service.key) for service in services for port in service.tcp_ports()}
+        ports |= {port: name.partition(":")[0] for name, port in forwarder.log().configured.ports.items()}
+        return {port: self._rows[name] for port, name in ports.items() if name in self._rows}
+
+    def entries(self, name: str) -> frozenset[str]:
+        """Return the services to which a journey connects. It is empty if a connection has led to an unknown place."""
+        ports = {port for journey in self._journeys if journey.name == name for port in tuple(journey.ports)}
+        is_known = ports <= self._services_by_port.keys()
+        return frozenset(self._services_by_port[port] for port in ports if is_known)
+
+    def _require_addresses(self) -> None:
+        """Raise `JourneyError` or `LocustfileError` unless each of the user's clients sends requests to this cluster.
+
+        Each is tried alone. A client that calls a real system instead would pass every fault on kind.
+        """
+        for reference in self._profile.journeys:
+            require_address(reference)
+        users = locustfile.configured(self._settings, self._profile)
+        if users is not None:
+            started = clock.now()
+            with self.with_locust():
+                if not forwarder.was_used_since(started):
+                    raise locustfile.LocustfileError(users, "it sent nothing to this cluster; use paths, not full URLs")
+
+    def _note_responses(self, sent: Sequence[Sent]) -> None:
+        """Record from the first responses which services can be measured, and which probes of the policy fail.
+
+        A service can be measured if a suitable request to it has succeeded, unless a probe that the policy defines for
+        it fails. It is also `serving` if it has answered a real request, and not only a TCP connect or a health check.
+        """
+        allowed = service_requests.allowed_routes(self._profile)
+        measured, failed_probes = set(), {}
+        for name, service in self._services.items():
+            own = [request for request in sent if self._rows.get(request.target.service) == name]
+            if failed := [request for request in own if request.target.from_profile and not request.has_succeeded]:
+                failed_probes[name] = served.describe(failed)
+            elif self._settings.app_url or served.can_measure(own, accepted=name in self.clients.accepted):
+                measured.add(name)
+            if service.app.service:
+                self.responses[name] = served.judge(name, own, allowed)
+        serving = frozenset(name for name, result in self.responses.items() if result.evidence is Evidence.TESTED)
+        self.clients = dataclasses.replace(
+            self.clients,
+            measured=frozenset(measured),
+            serving=serving,
+            failed_probes=failed_probes,
+            journeys=[self.entries(journey.name) for journey in self._journeys],
+        )
+
+    def _warn_if_blocked(self, sent: Sequence[Sent]) -> None:
+        """Report the services that never responded to a probe pod, with advice about NetworkPolicies."""
+        silent = [request.target for request in sent if not (request.has_response or request.target.outside)]
+        names = sorted({self._rows.get(target.service, target.service) for target in silent} - self.clients.measured)
+        if not names:
+            return
+        candidates = placements.candidates(self.context, ())
+        # If there is specific advice, it was already shown when the probe pods started.
+        if candidates and not startup.network_advice(self.context, candidates[0], silent):
+            advice = network_policy.general_advice(candidates[0].namespace)
+            progress.report(f"no response from {', '.join(names)}. {advice}")
+
+    def dry_run(self) -> str:
+        """Return a warning about what may block the probe pods, if anything. Raises `KeptOutError` or `RestError`."""
+        context = replace(self.context, internal_routes=service_requests.allowed_routes(self._profile))
+        return startup.dry_run(context, self._profile)
+
+    def isolation_advice(self, application: Application) -> str:
+        """Return how to admit the probe pods to the services that NetworkPolicies close to all. Raises `RestError`."""
+        context = replace(
+            self.context, applications=[service.app for service in application.services.values() if service.is_isolated]
+        )
+        candidates = placements.candidates(context, ()) if context.applications else []
+        return startup.network_advice(context, candidates[0]) if candidates else ""
+
+    def close(self) -> None:
+        """Stop all clients, and remove their pods."""
+        self._stack.close()
+
+    def keep_sending(self, avoided: Collection[str] = ()) -> None:
+        """Start the probe pods, or replace them if they are old, have stopped reporting, or are on an `avoided` node.
+
+        If no other node can run a probe pod, only the probes from outside the cluster are sent.
+        """
+        relay.avoid(self.context.cluster, avoided)
+        now = clock.now()
+        targets = [*self.targets, *([DNS] if routes.DNS in service_requests.allowed_routes(self._profile) else [])]
+        if self._sender is not None and self._sender.nodes.isdisjoint(avoided):
+            reporting_count = sum(series.history.end > now - MAX_LAG_S for series in self._sender.series())
+            if reporting_count == len(targets) and now < self._sender_started + LIFETIME_S / 2:
+                return
+        self._sender = None
+        self._sending.close()
+        if not placements.candidates(self.context, avoided):
+            targets = [target for target in targets if target.outside]
+        self._sender = self._sending.enter_context(service_requests.sending(self.context, targets, avoided))
+        self._sender_started = now
+
+    @contextmanager
+    def doubled(self, services: Collection[str]) -> Iterator[None]:
+        """Send twice as many real requests to these services during a `with` statement.
+
+        The additional requests only add load. Their results are not read.
+        """
+        real = [target for target in self.targets if target.is_real and self._rows[target.service] in services]
+        with service_requests.sending(self.context, real):
+            yield
+
+    def try_bursts(self) -> None:
+        """Find the journeys that can have bursts of overlapping calls, by trying a burst of each without a fault.
+
+        A journey qualifies if none of its calls fails, none of its work is lost, and no probe of a service fails
+        meanwhile.
+        """
+        candidates = [journey for journey in self._journeys if journey.can_overlap]
+        if not candidates:
+            return
+        progress.report("trying whether the calls of the journeys may overlap")
+        started = clock.now()
+        bursts = {journey.name: journey.burst() for journey in candidates}
+        errors = {name: burst.errors() for name, burst in bursts.items()}
+        failed = [
+            requests
+            for requests in self.requests()
+            if not all(call.ok for call in requests.started_between(started, inf))
+        ]
+        has_probe_failed = any(requests.service and requests.target in self.targets for requests in failed)
+        for journey in candidates:
+            work = journey.settle(clock.now(), since=started)
+            has_journey_failed = errors[journey.name] or journey.name in {requests.name for requests in failed}
+            if not (has_probe_failed or has_journey_failed or work.lost or work.problem):
+                self._overlapping.append(journey)
+            else:
+                journey.forget(clock.now())  # so that the work of this burst is not checked after a fault
+
+    def start_bursts(self, is_wanted: Callable[[frozenset[str]], bool]) -> dict[str, Burst]:
+        """Start a burst of each qualified, working journey whose `entries` satisfy `is_wanted`. Return them by name."""
+        working = (journey for journey in self._overlapping if journey.name not in self.given_up)
+        return {journey.name: journey.burst() for journey in working if is_wanted(self.entries(journey.name))}
+
+    @contextmanager
+    def with_locust(self) -> Iterator[None]:
+        """Run the user's locustfile, if there is one, during a `with` statement. Raises `LocustfileError`."""
+        with ExitStack() as stack:
+            if configured := locustfile.configured(self._settings, self._profile):
+                users = UserTraffic(configured, locustfile.default_host(self._settings), limit_s=None)
+                stack.callback(users.stop)
+                users.wait_for_baseline()
+                self._locust = users
+                stack.callback(setattr, self, "_locust", None)
+            yield
+
+    def requests(self) -> list[Requests]:
+        """Return every client with its calls so far: the probes, the journeys and the locustfile's requests."""
+        probes = self._sender.series() if self._sender else ()
+        found = [
+            Requests(
+                series.target.name,
+                series.history,
+                self._rows.get(series.target.service, ""),
+                series.target,
+                throttled=[sample.scheduled for sample in series.throttled],
+            )
+            for series in probes
+        ]
+        found += [
+            Requests(
+                journey.name,
+                journey.history(self._started),
+                journey=journey.reference,
+                entries=self.entries(journey.name),
+                throttled=journey.schedule.throttled[:],
+            )
+            for journey in self._journeys
+        ]
+        if self._locust is not None:
+            history = self._locust.history(self._started)
+            found += [Requests(name, replace(history, calls=calls)) for name, calls in by_name(history.calls).items()]
+        return [requests for requests in found if requests.service not in self.ignored]
+
+    def pods(self) -> list[PodLife]:
+        """Return the lives of the application's pods so far."""
+        with self._follower.lock:
+            return copy.deepcopy(list(self._lives.lives.values()))
+
+    def unready(self) -> set[str]:
+        """Return the services that have a pod which is neither Ready nor terminating."""
+        with self._follower.lock:
+            waiting = (pod for pod in self._lives.lives.values() if not pod.is_ready and pod.deleted == inf)
+            return {service for pod in waiting for service in pod.services} - self.ignored
+
+    def is_unreachable(self, service: str) -> bool:
+        """Return whether new connections to a Service, named NAMESPACE/NAME, are known to fail by now."""
+        sent = [requests for requests in self.requests() if requests.connects_to(service)]
+        return bool(sent) and all(requests.has_gone_down for requests in sent)
+
+    def wait_until_steady(self, services: Collection[str], timeout_s: float, *, since: float = 0.0) -> None:
+        """Wait for up to `timeout_s` seconds until `is_steady` holds.
+
+        In `services`, the empty name stands for the clients that have no service.
+        """
+        for _ in attempts(timeout_s, POLL_S):
+            if self.is_steady(services, since=since):
+                return
+
+    def is_steady(self, services: Collection[str], *, since: float) -> bool:
+        """Return whether the services are Ready, their requests succeed, and calls from before `since` have ended."""
+        watched = self._awaited(services)
+        are_answered = all(requests.is_steady and requests.history.is_complete(since) for requests in watched)
+        return are_answered and self.unready().isdisjoint(services)
+
+    def wait_until_certain(self, services: Collection[str], timeout_s: float) -> None:
+        """Wait until each client of these services is steady or failing. One bad replica can hide for a while."""
+        for _ in attempts(timeout_s, POLL_S):
+            if all(requests.is_steady or requests.is_failing for requests in self._awaited(services)):
+                return
+
+    def _awaited(self, services: Collection[str]) -> list[Requests]:
+        return [client for client in self.requests() if client.service in services and client.name not in self.given_up]
+
+    def failing(self) -> set[str]:
+        """Return the services whose requests keep failing, or that have an unready pod."""
+        return {
+            requests.service for requests in self.requests() if requests.service and requests.is_failing
+        } | self.unready()
+
+    def unsteady(self) -> set[str]:
+        """Return the services that are `failing`, or may be: a few successes can all have missed a bad replica."""
+        return self.failing() | {requests.service for requests in self.requests() if requests.is_flapping}
+
+    def failing_journeys(self, names: set[str], timeout_s: float) -> set[str]:
+        """Return those of the named journeys that don't succeed steadily within `timeout_s` seconds."""
+
+        def unsteady() -> set[str]:
+            return names - {requests.name for requests in self.requests() if requests.is_steady}
+
+        wait_until(lambda: not unsteady(), timeout_s)
+        return unsteady()
+
+    def await_new_work(self, since: float) -> float:
+        """Wait until each working journey has had `NEW_CALLS` calls accepted after the monotonic time `since`.
+
+        Return when the last of those calls ended, or `since` if there is none. The wait ends after `SAMPLE_TIMEOUT_S`.
+        """
+        failing = {requests.name for requests in self.requests() if requests.is_failing}
+        journeys = [journey for journey in self._journeys if journey.accepted() and journey.name not in failing]
+        wait_until(lambda: all(len(journey.accepted(since)) >= NEW_CALLS for journey in journeys), SAMPLE_TIMEOUT_S)
+        return max((ended for journey in journeys for ended in journey.accepted(since)[:NEW_CALLS]), default=since)
+
+    def settle(self, until: float, skipped: Collection[str]) -> dict[str, Settlement]:
+        """Check each journey's work that was accepted between `forget_work` and `until`, unless it is `skipped`."""
+        journeys = (journey for journey in self._journeys if journey.name not in skipped)
+        return {journey.name: journey.settle(until, self._profile.redelivery_s) for journey in journeys}
+
+    def settle_again(self, names: Collection[str], until: float) -> dict[str, Settlement]:
+        """Check the work of the named journeys once more after a restart. It has had its time, so this waits less."""
+        return {
+            journey.name: journey.settle(until, RECHECK_PATIENCE_S)
+            for journey in self._journeys
+            if journey.name in names
+        }
+
+    def require_done_work(self) -> None:
+        """Raise `JourneyError` if a journey's checks fail without any fault, since each fault would be blamed."""
+        for journey in self._journeys:
+            if (work := journey.settle(clock.now())).lost:
+                problem = f"{work.lost} of its {work.accepted} checks don't hold without any fault; correct its check"
+                raise JourneyError(journey.reference, problem)
+
+    def stalled(self, samples: Mapping[str, int]) -> set[str]:
+        """Return the journeys whose new work is lost, can't be checked, or is not accepted at all.
+
+        `samples` says, by the name of a journey, how many new calls to wait for before the check.
+        """
+        since = clock.now()
+        journeys = [journey for journey in self._journeys if journey.name in samples]
+        wait_until(
+            lambda: all(len(journey.accepted(since)) >= samples[journey.name] for journey in journeys), SAMPLE_TIMEOUT_S
+        )
+        new = {journey.name: journey.settle(clock.now(), since=since) for journey in journeys}
+        return {name for name, work in new.items() if work.lost or work.problem or not work.accepted}
+
+    def forget_work(self, before: float) -> None:
+        """Never check the work again that was accepted before that time."""
+        for journey in self._journeys:
+            journey.forget(before)
+
+    def add_undisturbed(self, requests: Requests, start: float, end: float) -> None:
+        """Add a client's calls between `start` and `end` to its `noise`. No fault may have affected these calls."""
+        calls = requests.started_between(start, end)
+        self._sent[requests.name] += len(calls)
+        self._failed[requests.name] += sum(not call.ok for call in calls)
+
+    @property
+    def noise(self) -> dict[str, float]:
+        """The share of each client's calls that has failed without a fault."""
+        return {name: failed / self._sent[name] for name, failed in self._failed.items() if failed}
+
+    def forget(self, before: float) -> None:
+        """Drop the probes' calls that ended before the monotonic time `before`, to free memory."""
+        if self._sender is not None:
+            self._sender.forget(before)
