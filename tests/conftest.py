@@ -14,12 +14,14 @@ import pytest
 from hypothesis import settings
 
 from evenkeel.base.confidentiality import free_text
+from evenkeel.base.timing import clock
 from evenkeel.chaos.safety.rollback import EXTRA_PACKAGES_VARIABLE
 from evenkeel.kube.snapshot import gc_pause
 from evenkeel.lab.artifacts import ArtifactError
 from evenkeel.lab.artifacts.requirements import check_host
 from evenkeel.report.recorder import MEASUREMENT_PROPERTIES
 from tests import cpu_contention
+from tests.clocks import ManualClock
 from tests.nightly_parts import PARTS
 
 # Watchdogs that tests start must find the rollback actions that tests define.
@@ -43,6 +45,14 @@ def private_text() -> Iterator[None]:
     """Keep a test's `quote_logs` and its private file from the next test."""
     yield
     free_text.reset()
+
+
+@pytest.fixture
+def manual_clock(monkeypatch: pytest.MonkeyPatch) -> ManualClock:
+    """Replace the clock by one that starts at 0, and on which a pause takes no time. It suits a single thread."""
+    manual = ManualClock()
+    monkeypatch.setattr(clock, "current", manual)
+    return manual
 
 
 def lab_required() -> bool:

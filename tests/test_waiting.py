@@ -12,31 +12,19 @@ from evenkeel.base.timing.waiting import attempts, map_in_threads
 from evenkeel.chaos.safety import interrupt
 
 
-class FakeClock:
-    """A fake clock that advances only when `sleep` is called."""
-
-    now = 0.0
-
-    def sleep(self, seconds: float) -> None:
-        self.now += seconds
+def test_a_zero_timeout_makes_one_attempt_before_and_one_after_the_interval(manual_clock):
+    assert list(attempts(0, 1)) == [1, 2]
 
 
-def test_a_zero_timeout_makes_one_attempt_before_and_one_after_the_interval() -> None:
-    clock = FakeClock()
-    assert list(attempts(0, 1, lambda: clock.now, clock.sleep)) == [1, 2]
-
-
-def test_the_last_attempt_is_made_after_the_timeout() -> None:
-    clock = FakeClock()
-    attempt_times = [clock.now for _ in attempts(2.5, 1, lambda: clock.now, clock.sleep)]
+def test_the_last_attempt_is_made_after_the_timeout(manual_clock):
+    attempt_times = [manual_clock.time for _ in attempts(2.5, 1)]
     assert attempt_times == [0, 1, 2, 3]
 
 
-def test_leaving_the_loop_does_not_sleep() -> None:
-    clock = FakeClock()
-    for _ in attempts(10, 1, lambda: clock.now, clock.sleep):
+def test_leaving_the_loop_does_not_sleep(manual_clock):
+    for _ in attempts(10, 1):
         break
-    assert clock.now == 0
+    assert manual_clock.time == 0
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="compares the time until the wait is interrupted with 20 s")

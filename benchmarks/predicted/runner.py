@@ -14,6 +14,7 @@ from benchmarks.predicted.faults import FAULT_BY_SCENARIO, TargetedFault, zone
 from benchmarks.predicted.services import SERVICES
 from benchmarks.predicted.testbed import PROBE_INTERVAL_S, Testbed
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.prober.config import REFERENCE, Config
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.prober.sample import SamplesError
@@ -166,7 +167,7 @@ def finish_measurement(
     run: ExperimentRun, measurement: Measurement, fault: TargetedFault, scenario_run: ScenarioRun
 ) -> ScenarioRun:
     """Stop measuring before the rollback. An unverified fault or a prober that ended early invalidates the result."""
-    measurement.probed_until = run.clock.now()
+    measurement.probed_until = clock.now()
     measurement.active_prober.stop()
     try:
         recording = measurement.active_prober.recording()

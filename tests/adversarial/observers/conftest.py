@@ -8,5 +8,5 @@ from tests.adversarial.observers.prometheus import PrometheusHarness
 
 
 @pytest.fixture
-def harness(monkeypatch: pytest.MonkeyPatch) -> PrometheusHarness:
-    return PrometheusHarness(monkeypatch)
+def harness(monkeypatch: pytest.MonkeyPatch, manual_clock) -> PrometheusHarness:
+    return PrometheusHarness(monkeypatch, manual_clock)

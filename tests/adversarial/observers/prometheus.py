@@ -1,4 +1,4 @@
-"""A fake Prometheus and a fake clock for testing the corroboration of a pod-kill experiment."""
+"""A fake Prometheus for testing the corroboration of a pod-kill experiment."""
 
 from __future__ import annotations
 
@@ -22,6 +22,7 @@ from evenkeel.chaos.result import Check, Corroboration
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.prometheus.client import ClockOffset
 from evenkeel.kube.prometheus.series import Series
+from tests.clocks import ManualClock
 
 # Times on the monotonic clock. The wall clock is one day ahead.
 INJECTED = 1000.0
@@ -30,23 +31,6 @@ QUERIED = 1014.0
 DAY = 86400.0
 UP = "up"
 REPLICAS = "kube_deployment_status_replicas_ready"
-
-
-class FakeTime:
-    """A replacement for the `time` module that advances only in `sleep`."""
-
-    def __init__(self) -> None:
-        self.now = QUERIED
-        self.offset_s = 0.0
-
-    def monotonic(self) -> float:
-        return self.now
-
-    def time(self) -> float:
-        return self.now + DAY + self.offset_s
-
-    def sleep(self, seconds: float) -> None:
-        self.now += seconds
 
 
 def labels(metric: str) -> dict[str, str]:
@@ -60,7 +44,7 @@ class FakePrometheus:
     `scraped(metric, at)` decides whether there is a sample at the monotonic time `at`.
     """
 
-    def __init__(self, time: FakeTime) -> None:
+    def __init__(self, time: ManualClock) -> None:
         self.address = "http://prometheus.test:9090"
         self.labels: Mapping[str, str] = labels(UP)
         self.scraped: Callable[[str, float], bool] = lambda metric, at: True
@@ -72,7 +56,7 @@ class FakePrometheus:
 
     def samples(self, selector: str, at: float, over_s: float) -> list[Series]:
         metric = re.split(r"\W", selector)[0]
-        now = min(self._time.monotonic(), at - DAY)
+        now = min(self._time.now(), at - DAY)
         times = [float(t) for t in range(int(at - DAY - over_s), int(now) + 1) if self.scraped(metric, t)]
         if not times or metric not in (UP, REPLICAS):
             return []
@@ -92,10 +76,10 @@ class FakePrometheus:
 class PrometheusHarness:
     """A harness that corroborates an experiment against the fake Prometheus."""
 
-    def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.time = FakeTime()
+    def __init__(self, monkeypatch: pytest.MonkeyPatch, clock: ManualClock) -> None:
+        clock.time, clock.unix_offset_s = QUERIED, DAY
+        self.time = clock
         self.prometheus = FakePrometheus(self.time)
-        monkeypatch.setattr(metrics, "time", self.time)
         monkeypatch.setattr(metrics, "prometheus_for", lambda *_: self.prometheus)
 
     def corroborate(self) -> tuple[Corroboration, Check]:

@@ -23,7 +23,7 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.prometheus.client import Prometheus
 from evenkeel.kube.prometheus.own_series import ClusterFacts
-from tests.adversarial.observers.prometheus import DAY, HEALTHY, INJECTED, FakeTime
+from tests.adversarial.observers.prometheus import DAY, HEALTHY, INJECTED, QUERIED
 from tests.kube.prometheus import real
 from tests.programs import program
 
@@ -173,10 +173,9 @@ def pods():
     return msgspec.convert(manifests, list[Pod])
 
 
-def read(name, prometheus, monkeypatch):
-    case, time = CASES[name], FakeTime()
-    time.offset_s = offset_s(name)
-    monkeypatch.setattr(metrics, "time", time)
+def read(name, prometheus, monkeypatch, clock):
+    case = CASES[name]
+    clock.time, clock.unix_offset_s = QUERIED, DAY + offset_s(name)
     monkeypatch.setattr(metrics, "prometheus_for", lambda *_: prometheus)
     run = SimpleNamespace(
         settings=Settings(),
@@ -195,20 +194,20 @@ def read(name, prometheus, monkeypatch):
         injection=Injection(victim_nodes=VictimNodes(nodes())),
         disrupted_nodes=case.hit,
         profile=profiles.load("kubeadm"),
-        clock=SimpleNamespace(to_unix_time=lambda monotonic: monotonic + DAY + time.offset_s),
+        clock=SimpleNamespace(to_unix_time=lambda monotonic: monotonic + clock.unix_offset_s),
         times=FaultTimes(injected=INJECTED, healthy=HEALTHY),
     )
     return metrics.read(run), run.profile.corroboration.errors
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_only_own_series_within_the_blast_radius_count(name, prometheus, monkeypatch):
-    _, [check, *_] = corroborate(*read(name, prometheus, monkeypatch), [])
+def test_only_own_series_within_the_blast_radius_count(name, prometheus, monkeypatch, manual_clock):
+    _, [check, *_] = corroborate(*read(name, prometheus, monkeypatch, manual_clock), [])
     assert check.verdict == CASES[name].verdict, check.message
 
 
-def test_a_saved_history_with_two_series_of_a_workload_confirms_nothing(prometheus, monkeypatch):
-    saved, rules = read("alone", prometheus, monkeypatch)
+def test_a_saved_history_with_two_series_of_a_workload_confirms_nothing(prometheus, monkeypatch, manual_clock):
+    saved, rules = read("alone", prometheus, monkeypatch, manual_clock)
     [workload] = saved.workloads
     twice = msgspec.structs.replace(workload, series=[*workload.series] * 2)
     _, [check] = corroborate(msgspec.structs.replace(saved, workloads=[twice], only_pods=False), rules, [])

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import pytest
+
 from evenkeel.chaos.checks.audits import Audits, AuditSummary, FindingKey
 from evenkeel.chaos.result import Check
-from tests.chaos.clock import Clock
+
+pytestmark = pytest.mark.usefixtures("manual_clock")
 
 LEFTOVER_FINDING = FindingKey("ACC-01", "Service reference/left-behind", "spec.selector")
 
@@ -22,9 +25,8 @@ def audit_summary(*findings: FindingKey, unread: str = "", error: str = "no answ
 
 
 def compare_audits(before: AuditSummary, after: AuditSummary) -> Check:
-    clock = Clock()
     summaries = iter([before])
-    audits = Audits(lambda: next(summaries, after), clock.now, clock.sleep)
+    audits = Audits(lambda: next(summaries, after))
     audits.before()
     return audits.after()
 

@@ -12,12 +12,14 @@ from evenkeel.audit import catalogue
 from evenkeel.audit.suites import READ_ONLY_SUITES
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import audits
 from evenkeel.chaos.checks.audits import Audits, AuditSummary, FindingKey
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.snapshot import Snapshot
-from tests.chaos.clock import Clock
+
+pytestmark = pytest.mark.usefixtures("manual_clock")
 
 APP_FINDING = FindingKey("APP-02", "Deployment reference/web", "status.readyReplicas")
 NODE_FINDING = FindingKey("SYS-01", "Node worker-1", "status.conditions")
@@ -27,8 +29,8 @@ def summary(*findings: FindingKey, unknown: tuple[str, ...] = (), evaluated: int
     return AuditSummary(findings=frozenset(findings), unknown=frozenset(unknown), evaluated=evaluated)
 
 
-def fake_audits(*summaries: AuditSummary | Exception) -> tuple[Audits, Clock]:
-    """Return audits that yield the given summaries in order and then repeat the last, and their fake clock."""
+def fake_audits(*summaries: AuditSummary | Exception) -> Audits:
+    """Return audits that yield the given summaries in order and then repeat the last."""
 
     def generate() -> Iterator[AuditSummary | Exception]:
         yield from summaries
@@ -36,7 +38,6 @@ def fake_audits(*summaries: AuditSummary | Exception) -> tuple[Audits, Clock]:
             yield summaries[-1]
 
     remaining = generate()
-    clock = Clock()
 
     def next_summary() -> AuditSummary:
         item = next(remaining)
@@ -44,18 +45,18 @@ def fake_audits(*summaries: AuditSummary | Exception) -> tuple[Audits, Clock]:
             raise item
         return item
 
-    return Audits(next_summary, clock.now, clock.sleep), clock
+    return Audits(next_summary)
 
 
 def test_finding_from_before_the_fault_is_not_attributed_to_it() -> None:
-    fault_audits, _ = fake_audits(summary(APP_FINDING), summary(APP_FINDING))
+    fault_audits = fake_audits(summary(APP_FINDING), summary(APP_FINDING))
     fault_audits.before()
     check = fault_audits.after()
     assert (check.verdict, check.message) == ("pass", "90 controls found nothing new 0.0 s after the fault")
 
 
 def test_a_new_finding_is_named_with_control_object_and_field() -> None:
-    fault_audits, clock = fake_audits(summary(APP_FINDING), summary(APP_FINDING, NODE_FINDING))
+    fault_audits = fake_audits(summary(APP_FINDING), summary(APP_FINDING, NODE_FINDING))
     fault_audits.before()
     check = fault_audits.after()
     assert check.verdict == "fail"
@@ -65,14 +66,14 @@ def test_a_new_finding_is_named_with_control_object_and_field() -> None:
 
 
 def test_finding_that_clears_within_the_settle_timeout_passes() -> None:
-    fault_audits, clock = fake_audits(summary(), summary(NODE_FINDING), summary(NODE_FINDING), summary())
+    fault_audits = fake_audits(summary(), summary(NODE_FINDING), summary(NODE_FINDING), summary())
     fault_audits.before()
     assert fault_audits.after().verdict == "pass"
     assert 0 < clock.now() < audits.SETTLE_TIMEOUT_S
 
 
 def test_finding_left_by_one_fault_is_not_attributed_to_the_next() -> None:
-    fault_audits, _ = fake_audits(summary(), summary(NODE_FINDING))
+    fault_audits = fake_audits(summary(), summary(NODE_FINDING))
     fault_audits.before()
     assert fault_audits.after().verdict == "fail"
     fault_audits.before()
@@ -80,7 +81,7 @@ def test_finding_left_by_one_fault_is_not_attributed_to_the_next() -> None:
 
 
 def test_control_that_becomes_unknown_after_the_fault_fails() -> None:
-    fault_audits, _ = fake_audits(summary(), summary(unknown=("SYS-06",)))
+    fault_audits = fake_audits(summary(), summary(unknown=("SYS-06",)))
     fault_audits.before()
     check = fault_audits.after()
     assert check.verdict == "fail"
@@ -91,7 +92,7 @@ def test_control_that_becomes_unknown_after_the_fault_fails() -> None:
     "summaries", [(OSError("no answer"),), (summary(), OSError("no answer")), (summary(evaluated=0),)]
 )
 def test_check_is_unknown_when_an_audit_cannot_run(summaries: Any) -> None:
-    fault_audits, _ = fake_audits(*summaries)
+    fault_audits = fake_audits(*summaries)
     fault_audits.before()
     assert fault_audits.after().verdict == "unknown"
 
@@ -201,7 +202,7 @@ def test_crash_loop_is_attributed_to_the_fault_only_if_it_began_after_it(
 def test_a_fault_on_pods_is_blamed_only_within_its_blast_radius(profile: Profile, hit: str, verdict: str) -> None:
     before = snapshot(node("worker-1"), node("worker-2"))
     after = snapshot(node("worker-1"), node("worker-2", unschedulable=True), pod("web-1-abc", "Running", 4))
-    fault_audits, clock = fake_audits(audits.summarize(before, profile), audits.summarize(after, profile))
+    fault_audits = fake_audits(audits.summarize(before, profile), audits.summarize(after, profile))
     fault_audits.before()
     started = clock.now()
     assert fault_audits.after([hit]).verdict == verdict

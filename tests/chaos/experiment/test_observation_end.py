@@ -8,10 +8,13 @@ from typing import cast
 
 import pytest
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import recovery
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.history.fault_times import FaultTimes
+
+pytestmark = pytest.mark.usefixtures("manual_clock")
 
 MAX_S = 400.0
 
@@ -25,12 +28,10 @@ def observe(
 ) -> tuple[float, bool]:
     """Return how long the fault stays in place if the cluster and its clients recover after these seconds, and
     whether it counts as recovered. The probes fail again during the interval `relapse_s`."""
-    clock = SimpleNamespace(time=0.0)
     checked = SimpleNamespace(check=lambda: None)
     run = SimpleNamespace(
         is_invalidated=False,
         experiment=experiment,
-        clock=SimpleNamespace(now=lambda: clock.time),
         times=FaultTimes(injection_finished=0.0),
         active_session=SimpleNamespace(guard=checked),
         monitor=checked,
@@ -39,16 +40,15 @@ def observe(
         **dict.fromkeys(("context", "observed")),
     )
     monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda _: False)
-    monkeypatch.setattr(recovery, "time", SimpleNamespace(sleep=lambda s: setattr(clock, "time", clock.time + s)))
     monkeypatch.setattr(recovery, "refresh_evidence", lambda _: None)
-    monkeypatch.setattr(recovery, "has_recovered", lambda *_: clock.time >= cluster_s)
+    monkeypatch.setattr(recovery, "has_recovered", lambda *_: clock.now() >= cluster_s)
     monkeypatch.setattr(
         recovery.Clients,
         "have_recovered",
-        lambda _: clock.time >= clients_s and not relapse_s[0] <= clock.time < relapse_s[1],
+        lambda _: clock.now() >= clients_s and not relapse_s[0] <= clock.now() < relapse_s[1],
     )
     recovery.observe(cast("ExperimentRun", run), recovery.Clients(cast("ExperimentRun", run)))
-    return clock.time, run.recovered
+    return clock.now(), run.recovered
 
 
 @pytest.mark.parametrize(
@@ -83,6 +83,6 @@ def test_failing_probes_are_observed_for_a_limited_time_after_the_cluster_has_re
 
 def test_the_users_traffic_is_watched_anew_after_the_probes_have_failed_again(monkeypatch: pytest.MonkeyPatch) -> None:
     experiment = Experiment(fault="F-04", target="worker", observe_s=(8, MAX_S))
-    monkeypatch.setattr(recovery.Clients, "are_conclusive", lambda self, since: self.run.clock.now() - since >= 10)
+    monkeypatch.setattr(recovery.Clients, "are_conclusive", lambda self, since: clock.now() - since >= 10)
     seconds, _ = observe(monkeypatch, experiment, cluster_s=20, clients_s=20, relapse_s=(25, 40))
     assert seconds == pytest.approx(50, abs=3 * recovery.POLL_S)

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from functools import partial
 from types import SimpleNamespace
 from typing import Any, cast
 
 import msgspec
 import pytest
 
-from evenkeel.base.timing.waiting import attempts
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun, Injection
@@ -27,14 +26,17 @@ from evenkeel.kube.rest import RestError
 KINDS = {"api-write": "api-write", "app": "app"}
 
 
+@pytest.fixture(autouse=True)
+def start_at_100(manual_clock):
+    manual_clock.time = 100.0
+
+
 class FakeRun:
-    """A fake experiment run on a fake clock. The API reports a health problem only during the interval `late`."""
+    """A fake experiment run. The API reports a health problem only during the interval `late`."""
 
     def __init__(self, late: tuple[float, float], failed: dict[str, float]) -> None:
-        self.time = 100.0
         self.late = late
         self.failed = failed
-        self.clock = SimpleNamespace(now=lambda: self.time)
         self.context = SimpleNamespace(health_problems=self._health_problems, terminating_pods=list)
         self.prober: Any = SimpleNamespace(recording=self._recording, ended_early="")
         self.experiment = Experiment(fault="F-01", target="kill", healthy_within_s=60.0)
@@ -47,11 +49,8 @@ class FakeRun:
         self.checks: list[Check] = []
         self.problems: list[str] = []
 
-    def sleep(self, seconds: float) -> None:
-        self.time += seconds
-
     def _health_problems(self) -> list[str]:
-        return ["reported late"] if self.late[0] <= self.time < self.late[1] else []
+        return ["reported late"] if self.late[0] <= clock.now() < self.late[1] else []
 
     def _recording(self) -> ProbeRecording:
         targets = [Target(name=name, kind=kind, url="") for name, kind in KINDS.items()]
@@ -64,12 +63,11 @@ class FakeRun:
         return [] if at is None else [Sample.of("probe", 0, at, at, at, ProbeOutcome.TIMEOUT)]
 
     def _succeeded(self) -> list[Sample]:
-        return [Sample.of("probe", n, self.time, self.time, self.time, ProbeOutcome.OK) for n in range(1, 10)]
+        return [Sample.of("probe", n, clock.now(), clock.now(), clock.now(), ProbeOutcome.OK) for n in range(1, 10)]
 
 
 def wait_healthy(run: FakeRun, monkeypatch: pytest.MonkeyPatch) -> str:
     monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda context: False)
-    monkeypatch.setattr(recovery, "attempts", partial(attempts, clock=run.clock.now, sleep=run.sleep))
     probes = ProbeStatus(cast("ExperimentRun", run), Measurement(prober=run.prober))
     return recovery.wait_healthy(probes.run, probes)
 
@@ -99,7 +97,6 @@ def test_a_stop_condition_ends_the_wait_for_shutdowns_while_the_api_fails(monkey
 
     run.context.terminating_pods = fail_and_stop
     monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda context: False)
-    monkeypatch.setattr(recovery, "attempts", partial(attempts, clock=run.clock.now, sleep=run.sleep))
     clients = recovery.Clients(cast("ExperimentRun", run))
     recovery.wait_healthy(clients.run, clients)
     assert (run.is_ending_early, run.problems) == (True, [])
@@ -137,13 +134,13 @@ def test_a_rollout_ends_once_the_disruption_budgets_can_be_computed_again(
     run = FakeRun(late=(0.0, 0.0), failed={})
     run.victim = Victim(kind="Deployment", namespace="shop", name="web")
     run.context.rest = None
-    settled = run.time + run.experiment.settle_s
+    settled = clock.now() + run.experiment.settle_s
 
     def read_budgets(rest: None, namespace: str) -> list[PodDisruptionBudget]:
-        reason = "SyncFailed" if run.time < settled + synced_after_s else "SufficientPods"
+        reason = "SyncFailed" if clock.now() < settled + synced_after_s else "SufficientPods"
         status = {"conditions": [{"type": "DisruptionAllowed", "status": "False", "reason": reason}]}
         return [msgspec.convert({"metadata": {"name": "web"}, "spec": {}, "status": status}, PodDisruptionBudget)]
 
     monkeypatch.setattr(recovery, "read_budgets", read_budgets)
     assert not wait_healthy(run, monkeypatch)
-    assert run.time - settled == pytest.approx(waited_s, abs=2 * recovery.POLL_S)
+    assert clock.now() - settled == pytest.approx(waited_s, abs=2 * recovery.POLL_S)

@@ -59,10 +59,8 @@ def pod(name: str, uid: str, ready: bool = True, deleted: str | None = None) -> 
     [(("1", "2"), "is renewed"), (("1", "1"), "is not renewed"), ((None, None), "is not renewed")],
 )
 def test_kubelet_evidence_says_whether_the_node_lease_is_renewed(
-    monkeypatch: pytest.MonkeyPatch, readings: tuple[str, str], expected: str
+    manual_clock, readings: tuple[str, str], expected: str
 ) -> None:
-    slept: list[float] = []
-    monkeypatch.setattr("evenkeel.chaos.faults.nodes.kubelet_stop.time.sleep", slept.append)
     remaining = list(readings)
 
     def lease(node: str, namespace: str) -> SimpleNamespace:
@@ -70,7 +68,7 @@ def test_kubelet_evidence_says_whether_the_node_lease_is_renewed(
         return SimpleNamespace(spec=SimpleNamespace(renew_time=remaining.pop(0), lease_duration_seconds=4))
 
     assert KubeletStop().evidence(context(lease=lease), KUBELET) == {"Lease kube-node-lease/worker-1": expected}
-    assert slept == [2.0]  # two renewals fit in
+    assert manual_clock.time == 2.0  # two renewals fit in
 
 
 @pytest.mark.parametrize(("on", "expected"), [(None, True), (NamedNode("worker-1"), False)])

@@ -21,6 +21,8 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.rest import Rest, RestError
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE
 
+pytestmark = pytest.mark.usefixtures("manual_clock")
+
 BLOCKED_BY_PDB = RestError(
     "POST …/eviction: 429 Cannot evict pod as it would violate the pod's disruption budget.", 429
 )
@@ -55,17 +57,6 @@ class FakeRest:
         return b""
 
 
-class Clock:
-    def __init__(self) -> None:
-        self.now = 0.0
-
-    def __call__(self) -> float:
-        return self.now
-
-    def sleep(self, seconds: float) -> None:
-        self.now += seconds
-
-
 def pod(name: str, owner: str | None = "ReplicaSet", **metadata: Any) -> dict[str, Any]:
     owners = [{"kind": owner, "name": "x", "uid": "x", "apiVersion": "apps/v1", "controller": True}] if owner else []
     return {
@@ -76,8 +67,7 @@ def pod(name: str, owner: str | None = "ReplicaSet", **metadata: Any) -> dict[st
 
 
 def drain(api: FakeRest, within_s: float = 60.0) -> None:
-    clock = Clock()
-    eviction.evict_all(cast(Rest, api), "worker-1", within_s, clock, clock.sleep)
+    eviction.evict_all(cast(Rest, api), "worker-1", within_s)
 
 
 def test_every_pod_is_evicted_and_the_node_found_empty() -> None:

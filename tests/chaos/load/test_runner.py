@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import signal
+import time
 from typing import Any
 
 import psutil
@@ -12,6 +13,7 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import clean_up
 from evenkeel.chaos.load import runner
@@ -31,11 +33,7 @@ SHARED_NAMESPACE = f"/api/v1/namespaces/{run_namespace.NAMESPACE}"
 @pytest.fixture(autouse=True)
 def short_pauses(monkeypatch: pytest.MonkeyPatch) -> None:
     """Cap the scenarios' pauses at 1.2 s, because the simulated cluster needs no time to settle."""
-    import time
-
-    real_sleep = time.sleep
-    for module in ("manual_scaling", "rolling_update", "service_isolation", "throughput_scaling"):
-        monkeypatch.setattr(f"evenkeel.chaos.load.scenarios.{module}.time.sleep", lambda s: real_sleep(min(s, 1.2)))
+    monkeypatch.setattr(clock.current, "sleep", lambda seconds: time.sleep(min(seconds, 1.2)))
 
 
 def leftovers(simulated: SimulatedCluster) -> list[str]:

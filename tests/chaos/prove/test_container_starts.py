@@ -89,7 +89,7 @@ def test_a_new_pod_has_started_once_its_own_code_runs(api, context, statuses, ha
 def test_the_time_until_a_pod_starts_is_added_to_that_for_its_recovery(api, context, quick):
     make_new(api, containerStatuses=PULLING)
     kill = experiment.find("pod-kill")
-    run = Mock(context=context, experiment=kill, victim=Mock(uids=()), clock=Mock(now=time.monotonic))
+    run = Mock(context=context, experiment=kill, victim=Mock(uids=()))
     run.times.injection_finished = time.monotonic()
     threading.Timer(0.3, make_new, [api], {"containerStatuses": RUNNING}).start()
     starts.await_new_pods(run)

@@ -36,11 +36,11 @@ SETTINGS = Settings(profile="kind")
 
 
 @pytest.fixture
-def restarted(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+def restarted(monkeypatch: pytest.MonkeyPatch, manual_clock) -> list[str]:
     """The names of the workloads that were restarted. Waits take no time."""
     names: list[str] = []
     monkeypatch.setattr(health, "restart", lambda _, app, __: names.append(app.name))
-    monkeypatch.setattr(execution, "time", MagicMock(monotonic=lambda: END))
+    manual_clock.time = END
     return names
 
 
@@ -292,10 +292,8 @@ def test_what_fails_after_an_overload_is_neither_restarted_nor_suspected(restart
 
 @pytest.mark.usefixtures("restarted")
 @pytest.mark.parametrize(("deleted", "is_noted"), [(inf, True), (END + 1, False)], ids=["untouched", "restarted"])
-def test_the_control_group_is_watched_during_the_repair_too(
-    monkeypatch: pytest.MonkeyPatch, deleted: float, is_noted: bool
-) -> None:
-    monkeypatch.setattr(execution, "time", MagicMock(monotonic=lambda: END + 20))
+def test_the_control_group_is_watched_during_the_repair_too(manual_clock, deleted: float, is_noted: bool) -> None:
+    manual_clock.time = END + 20
     running, traffic = executor(requests(API, Failing(END + 5, END + 10), end=END + 20))
     traffic.pods = lambda: [old_pod(API, deleted=deleted), replace(new_pod(API), created=END + 1)]
     recorded = running.repair(SHOP, trial(KILL, requests(API)))
@@ -330,23 +328,20 @@ def test_a_rollback_waits_for_a_failing_caller(monkeypatch: pytest.MonkeyPatch, 
 
 @pytest.mark.parametrize("proven", [0.3, 4.8], ids=["on the node", "through a pod"])
 def test_calls_overlap_while_responses_are_lost_however_long_the_injection_takes(
-    monkeypatch: pytest.MonkeyPatch, proven: float
+    monkeypatch: pytest.MonkeyPatch, manual_clock, proven: float
 ) -> None:
-    clock = MagicMock(now=0.0)
-    clock.monotonic = lambda: clock.now
     bursts: list[float] = []
 
     def wait(seconds: float, _: float = 0) -> range:
-        clock.now += max(0, seconds)
+        manual_clock.time += max(0, seconds)
         return range(0)
 
     def note_burst(_: object) -> dict[str, object]:
-        bursts.append(clock.now)
+        bursts.append(manual_clock.time)
         return {}
 
     block = MagicMock(start=lambda: wait(proven))
     block.run.times = FaultTimes(injected=0, injection_finished=proven, proven=proven)
-    monkeypatch.setattr(execution, "time", clock)
     monkeypatch.setattr(execution, "attempts", wait)
     monkeypatch.setattr(execution, "Block", lambda *_: block)
     monkeypatch.setattr(execution, "preparation", MagicMock())

@@ -31,10 +31,10 @@ TAINTED_AT = 50
     [(0, [300, None], 280), (100, [300], 230), (inf, [300], 0), (0, [300, 600], 0), (0, [120], 0)],
 )
 def test_pods_are_evicted_early_only_without_an_outage_or_a_toleration_of_their_own(
-    steady_from: float, tolerations_s: list[int | None], skipped_s: float
+    manual_clock, steady_from: float, tolerations_s: list[int | None], skipped_s: float
 ) -> None:
     def nodes() -> list[Node]:
-        taints = [TAINT] if run.clock.now() >= TAINTED_AT else []
+        taints = [TAINT] if manual_clock.time >= TAINTED_AT else []
         return [msgspec.convert({"metadata": {"name": "a"}, "spec": {"taints": taints}}, Node)]
 
     def pod(seconds: int | None) -> Pod:
@@ -43,9 +43,9 @@ def test_pods_are_evicted_early_only_without_an_outage_or_a_toleration_of_their_
 
     rest = Mock(items=lambda *_: map(pod, tolerations_s))
     run = Mock(times=FaultTimes(), victim=Mock(nodes=["a"]), context=Mock(nodes=nodes, rest=rest))
-    wait = EvictionWait(run, lambda: run.clock.now() >= steady_from)
+    wait = EvictionWait(run, lambda: manual_clock.time >= steady_from)
     for second in range(400):
-        run.clock.now.return_value = second
+        manual_clock.time = second
         wait.poll()
     assert (run.times.skipped_s, rest.delete_by_uid.call_count) == (skipped_s, bool(skipped_s))
 

@@ -151,7 +151,7 @@ def test_a_false_ok_is_not_hidden_by_other_results_of_its_cell() -> None:
 
 @pytest.mark.parametrize(("proven", "killed"), [(False, False), (True, True), (True, False)])
 def test_the_result_is_unknown_if_the_fault_is_unproven_or_probes_are_missing(
-    tmp_path: Path, proven: bool, killed: bool
+    request, tmp_path: Path, proven: bool, killed: bool
 ) -> None:
     """Uses the real prober against a service that stays healthy."""
     with LocalServer() as server:
@@ -159,15 +159,13 @@ def test_the_result_is_unknown_if_the_fault_is_unproven_or_probes_are_missing(
         prober = Prober(Config(targets=[target], samples=str(tmp_path / "samples")))
         prober.start()
         now = prober.recording().began
-        clock = SimpleNamespace(now=lambda: now + 10)
         assert prober.pid
         wait("first probes", lambda: bool(prober.recording().samples["web"]), 5)
         if killed:
             os.kill(prober.pid, signal.SIGKILL)
-        run: Any = SimpleNamespace(
-            clock=clock, times=FaultTimes(injected=now, proven=now if proven else NEVER), problems=[]
-        )
+        run: Any = SimpleNamespace(times=FaultTimes(injected=now, proven=now if proven else NEVER), problems=[])
         fault: Any = SimpleNamespace(held=set(), namespace="shop")
+        request.getfixturevalue("manual_clock").time = now + 10
         lost = runner.finish_measurement(
             run,
             Measurement(prober=prober),
