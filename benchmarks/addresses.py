@@ -27,7 +27,6 @@ from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.addresses.process import forwarder, measured
 from evenkeel.chaos.clients.helper_pods import AGNHOST_IMAGE
 from evenkeel.chaos.clients.outages import compute_outage
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import service_requests
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -35,6 +34,7 @@ from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.latency import quantile
+from evenkeel.chaos.history.probe_target import Target
 from tests.staging.namespace import Staging
 
 FAULTS = ("rolling-update", "pod-kill", "node-power-cut", "master-power-cut")

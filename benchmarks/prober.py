@@ -24,9 +24,10 @@ import uvloop
 ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
-from evenkeel.chaos.clients.prober.config import Config, Target  # noqa: E402
+from evenkeel.chaos.clients.prober.config import Config  # noqa: E402
 from evenkeel.chaos.clients.prober.prober import Prober  # noqa: E402
 from evenkeel.chaos.history.latency import quantile  # noqa: E402
+from evenkeel.chaos.history.probe_target import Target  # noqa: E402
 
 KEEP_ALIVE_RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
 CLOSING_RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok"

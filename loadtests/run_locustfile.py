@@ -2,7 +2,7 @@
 
 `evenkeel.chaos.clients.traffic.locustfile` starts this script, with its settings as JSON in $EVENKEEL_LOCUST_CONFIG.
 The script writes the records to an inherited file, one JSON array per line, in the format that
-`evenkeel.chaos.clients.traffic.recording` describes. For a failed request, only the status or the type of the error is
+`evenkeel.chaos.history.locust_recording` describes. For a failed request, only the status or the type of the error is
 recorded, because its message may quote a URL or a response.
 
 The parent process changes the number of users by writing the number to standard input, as two bytes. When standard

@@ -16,8 +16,8 @@ from evenkeel.chaos.clients.outages import (
     find_stalls,
     inconclusive_reason,
 )
-from evenkeel.chaos.clients.prober.config import REFERENCE
-from evenkeel.chaos.clients.prober.sample import Sample, read
+from evenkeel.chaos.history.probe_target import REFERENCE
+from evenkeel.chaos.history.sample import Sample, read
 from evenkeel.chaos.load.runner import NAMESPACE_PREFIX
 from evenkeel.model.impact.estimate import NEGLIGIBLE_OUTAGE_S
 

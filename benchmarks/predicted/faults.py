@@ -12,7 +12,6 @@ from typing import Any
 from benchmarks.predicted.services import LABEL
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
 from evenkeel.chaos.faults.control_plane.master_power_cut import ControlPlanePowerCut
@@ -25,6 +24,7 @@ from evenkeel.chaos.faults.observers import Probe, Until
 from evenkeel.chaos.faults.pods.pod_kill import KILL_TARGET, PodKill
 from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.objects.pod import Pod

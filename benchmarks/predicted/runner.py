@@ -15,9 +15,8 @@ from benchmarks.predicted.services import SERVICES
 from benchmarks.predicted.testbed import PROBE_INTERVAL_S, Testbed
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario
 from evenkeel.base.timing import clock
-from evenkeel.chaos.clients.prober.config import REFERENCE, Config
+from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import SamplesError
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.conclusion import collection
@@ -29,6 +28,8 @@ from evenkeel.chaos.experiment.steps import preparation, recovery
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.probe_target import REFERENCE
+from evenkeel.chaos.history.sample import SamplesError
 from evenkeel.chaos.safety.interrupt import Interrupted
 
 OBSERVATION_FACTOR = 1.5  # times the longest estimate; a service that is still out then counts as stuck

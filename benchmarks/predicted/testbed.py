@@ -10,10 +10,10 @@ from contextlib import contextmanager
 from benchmarks.predicted import faults, manifests
 from benchmarks.predicted.services import LABEL, SERVICES, ServiceVariant, webhooks
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.faults.control_plane.certificates import self_signed
 from evenkeel.chaos.faults.control_plane.helper_webhook import CONFIGURATIONS_PATH
 from evenkeel.chaos.faults.pods import metrics_gone
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.load import keda
 from evenkeel.chaos.load.apply import Applier
 from evenkeel.chaos.load.runner import NAMESPACE_PREFIX, remove_namespace

@@ -17,25 +17,27 @@ from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile, ProfileError, tiers
 from evenkeel.base.result.loads import Load
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.model import Run
+from evenkeel.base.result.model import Run, State
 from evenkeel.base.result.plan import Omission, PlanResult, Untested
 from evenkeel.base.result.services import ServiceResult
 from evenkeel.chaos.checks import audits
-from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.checks.judge import judge
-from evenkeel.chaos.experiment.conclusion import disruptions, history_file
-from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, Observation
-from evenkeel.chaos.experiment.conclusion.history_file import HistoryError
+from evenkeel.chaos.experiment.conclusion import disruptions
+from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, DuringSection
 from evenkeel.chaos.faults.catalogue import all_faults
+from evenkeel.chaos.history import history_file
+from evenkeel.chaos.history.history import History
+from evenkeel.chaos.history.history_file import HistoryError
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.load import judge as load_judge
-from evenkeel.chaos.load.recording import LoadHistory
-from evenkeel.chaos.prove.judge.fault_history import FaultHistory
+from evenkeel.chaos.load.recording import LoadRecording
+from evenkeel.chaos.prove.judge import fault_history
+from evenkeel.chaos.prove.judge.fault_history import PlanSection
 from evenkeel.chaos.prove.judge.findings import Findings
-from evenkeel.chaos.result import PASS, UNKNOWN, Result
+from evenkeel.chaos.result import PASS, UNKNOWN, Result, timestamp
 from evenkeel.model.impact.outage_limit import ServiceNames
 
-AnyHistory = History | FaultHistory | Observation | LoadHistory
+SECTIONS = PlanSection | DuringSection | LoadRecording | None
 
 
 class _Limits(dict[str, float]):
@@ -65,7 +67,7 @@ class _NewPolicy:
         self._has_lower_default = False
         self._services: set[str] = set()
 
-    def for_history(self, history: AnyHistory) -> Profile:
+    def for_history(self, history: History) -> Profile:
         """Return this policy, applied to the built-in profile that the history used. Raises `ProfileError`.
 
         This also collects what `doubts` needs: the limits and tier patterns that are new or stricter, and the services
@@ -112,24 +114,23 @@ def _changed_patterns(new: Profile, old: Profile) -> set[str]:
     return {pattern for tier in changed for pattern in tier.match}
 
 
-def _limited_services(history: AnyHistory) -> Iterator[ServiceNames | None]:
+def _limited_services(history: History) -> Iterator[ServiceNames | None]:
     """Yield the names of the services in `history` to which the limit of a tier can apply."""
-    match history:
-        case History() if history.probes.since < NEVER:
+    match section := history.section:
+        case None if history.probes.since < NEVER:
             yield from (names for services in history.limits.services.values() for names in services.values())
             yield ServiceNames([], [f"{app.namespace}/{app.name}" for app in history.applications])
-        case FaultHistory() if isinstance(history.fault.kind, Scenario):
-            yield from (service.names for service in history.application.services.values())
-        case Observation():
-            yield from (subject.names for subject in history.subjects)
+        case PlanSection() if isinstance(section.fault.kind, Scenario):
+            yield from (service.names for service in section.application.services.values())
+        case DuringSection():
+            yield from (subject.names for subject in section.subjects)
 
 
 def replay(run: Run, directory: Path, policy_file: Path | None = None) -> Run:
     """Judge the run that is saved in `directory` again, by `policy_file` or else by the run's own policy.
 
-    A history is the file with the saved measurements of a fault. The result has new experiments, load tests and
-    weaknesses. Anything that the histories can't decide is `unknown`. The controls, the matrix and the summary stay as
-    they were saved.
+    The result has new experiments, load tests and weaknesses. Anything that the histories can't decide is `unknown`.
+    The controls, the matrix and the summary stay as they were saved.
 
     Raises:
         HistoryError: A history is missing or damaged.
@@ -148,16 +149,17 @@ def replay(run: Run, directory: Path, policy_file: Path | None = None) -> Run:
             results.append(saved if has_nothing_to_judge else unknown)
         elif saved.name == REMAINDER or saved.history not in shared:
             with _opened(saved, directory, policy) as (history, limits):
-                if isinstance(history, History):  # a single fault, such as that of a test
-                    results.append(_judge_block(saved, history, limits))
-                elif isinstance(history, Observation):  # a run of `prove --during`
-                    results += disruptions.results(history.with_policy(limits))
-                elif isinstance(history, FaultHistory):  # a fault that `prove` has planned
-                    step = history if policy is None else history.with_policy(limits, today())
-                    findings.add(step.application, step.fault, *step.judged(limits))
-                    findings.suspect(step.application, step.late)
-                    if plan is not None:
-                        plan = replace(plan, services=_accepted(plan.services, history.policy, limits))
+                match history.section:
+                    case None:
+                        results.append(_judge_block(saved, history, limits))
+                    case DuringSection():
+                        results += disruptions.results(disruptions.with_policy(history, limits))
+                    case PlanSection():
+                        step = history if policy is None else fault_history.with_policy(history, limits, today())
+                        findings.add(step.section.application, step.section.fault, *fault_history.judged(step, limits))
+                        findings.suspect(step.section.application, step.section.late)
+                        if plan is not None:
+                            plan = replace(plan, services=_accepted(plan.services, history.policy, limits))
     loads = [_judge_load(saved, directory, policy) for saved in run.loads]
     return replace(
         run,
@@ -167,22 +169,28 @@ def replay(run: Run, directory: Path, policy_file: Path | None = None) -> Run:
     )
 
 
+def run_of(file: Path) -> Run:
+    """Return a run that consists of one history file, for `replay`. Raises `HistoryError`."""
+    history = history_file.load(file, SECTIONS)
+    result = replace(history.experiment, history=file.name)
+    run = Run(id=file.name, state=State.FINISHED, started=result.started or timestamp(0))
+    if isinstance(history.section, LoadRecording):
+        return replace(run, loads=[Load(name=result.name, started=result.started, verdict=UNKNOWN, history=file.name)])
+    return replace(run, experiments=[result])
+
+
 @contextmanager
-def _opened(saved: Result | Load, directory: Path, policy: _NewPolicy | None) -> Iterator[tuple[AnyHistory, Profile]]:
+def _opened(saved: Result | Load, directory: Path, policy: _NewPolicy | None) -> Iterator[tuple[History, Profile]]:
     """Yield the history of a result, and the policy by which to judge it.
 
     It raises `HistoryError` if the file belongs to another result, or if judging it within the `with` statement fails
     because its values are inconsistent.
     """
     path = directory / Path(saved.history or "").name
-    history: AnyHistory = history_file.load(path, AnyHistory)
+    history = history_file.load(path, SECTIONS)
     try:
-        if isinstance(history, Observation):
-            is_own = history.clock.format_timestamp(history.period.start) == saved.started
-        else:
-            own = history.experiment
-            is_own = (type(own), own.name, own.started) == (type(saved), saved.name, saved.started)
-        if not is_own:
+        own = history.experiment.name, history.experiment.started, isinstance(history.section, LoadRecording)
+        if own != (saved.name, saved.started, isinstance(saved, Load)):
             raise HistoryError(f"{path} is not the history of {saved.name} at {saved.started}; copy the run again")
         yield history, history.policy if policy is None else policy.for_history(history)
     except ProfileError:
@@ -193,7 +201,6 @@ def _opened(saved: Result | Load, directory: Path, policy: _NewPolicy | None) ->
 
 
 def _judge_block(saved: Result, history: History, policy: Profile) -> Result:
-    """Return the result of one fault, judged again from its history by `policy`."""
     if re.fullmatch(r"F-\d+", fault := history.experiment.fault) and fault not in all_faults():
         reason = f"this version of Evenkeel lacks the checks of {fault}"
         return Result(name=saved.name, fault=fault, verdict=UNKNOWN, reason=reason)
@@ -207,7 +214,6 @@ def _judge_load(saved: Load, directory: Path, policy: _NewPolicy | None) -> Load
     if not saved.history:
         return Load(name=saved.name, controls=saved.controls, verdict=UNKNOWN, reason=_no_history(saved))
     with _opened(saved, directory, policy) as (history, limits):
-        assert isinstance(history, LoadHistory)
         return load_judge.judge(history, limits)
 
 

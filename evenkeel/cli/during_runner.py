@@ -9,7 +9,6 @@ import sys
 import threading
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
-from pathlib import Path
 from typing import IO
 
 import psutil
@@ -24,16 +23,15 @@ from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.prober.prober import ProberError
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.block import Block, StepError
-from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.experiment.conclusion.disruptions import (
     POD_SAMPLES_FILE,
     REMAINDER,
     SAMPLES_FILE,
-    Observation,
     results,
 )
 from evenkeel.chaos.experiment.observation import ObservingClients
 from evenkeel.chaos.experiment.runner import UsageError, without_fault
+from evenkeel.chaos.history import history_file
 from evenkeel.chaos.history.follower import MAX_SETTLING_S
 from evenkeel.chaos.prove.plan import during
 from evenkeel.chaos.prove.plan.during import HOW_TO_PROBE
@@ -87,7 +85,7 @@ def execute(service: str, settings: Settings, command: str, *, probe_pods: bool,
             _announce(clients)
             with _showing_news(clients):
                 check = _run_until_settled(clients, command, signals, json=json)
-            experiments = _judge(clients.finish([check]), writer.directory)
+            experiments = results(history_file.keep(clients.finish([check]), str(writer.directory), REMAINDER))
             code = _conclude(clients, writer, experiments, interrupted=bool(signals), json=json)
     if not writer.run.experiments:
         for name in (SAMPLES_FILE, POD_SAMPLES_FILE):
@@ -96,17 +94,6 @@ def execute(service: str, settings: Settings, command: str, *, probe_pods: bool,
         writer.finish(model.State.INTERRUPTED if run.interrupted else model.State.FINISHED, code)
         exit_with_error(f"the command was not run: {'; '.join(run.problems)}", code=code)
     return code
-
-
-def _judge(observation: Observation, directory: Path) -> list[Result]:
-    """Return the results of the observation, and save its measurements so that they can be judged again."""
-    experiments, file = results(observation), REMAINDER + history_file.SUFFIX
-    try:
-        history_file.save(observation, directory / file)
-    except history_file.HistoryError as error:
-        _say(f"WARNING: {error}")
-        return experiments
-    return [replace(experiment, history=file) for experiment in experiments]
 
 
 def _announce(clients: ObservingClients) -> None:

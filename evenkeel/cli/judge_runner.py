@@ -10,9 +10,9 @@ from evenkeel.base.profile import ProfileError
 from evenkeel.base.result import verdict
 from evenkeel.base.result.model import Run, State, Verdict
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.experiment.conclusion.history_file import HistoryError
+from evenkeel.chaos.history.history_file import HistoryError
 from evenkeel.chaos.load.judge import record_of
-from evenkeel.chaos.replay import replay
+from evenkeel.chaos.replay import replay, run_of
 from evenkeel.chaos.result import Result
 from evenkeel.cli.chaos_text import verdict_text
 from evenkeel.cli.output import exit_on_error, print_result, print_stderr, wrap_to_terminal
@@ -31,7 +31,7 @@ def execute(location: Path | None, policy: Path | None, *, json: bool) -> int:
     """
     with exit_on_error(runs.NoRunError, HistoryError, ProfileError):
         file = runs.find_run_file(location)
-        saved = runs.read_run(file)
+        saved = run_of(file) if file.suffix == ".gz" else runs.read_run(file)
         run = replay(saved, file.parent, policy)
     found = weaknesses.of_run(run)
     lines = [*map(verdict_text, _results(run)), *(f"Weakness: {weaknesses.with_evidence(w)}" for w in found.to_fix)]

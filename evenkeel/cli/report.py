@@ -203,6 +203,8 @@ def judge(
 ) -> None:
     """Judge the faults and load tests of a saved run again, without a cluster.
 
+    RUN may also be one history file, such as `*.history.json.gz` or `*.data.gz`.
+
     The run's files stay as they are. Exit codes: 1 a fault fails, 4 a history is damaged, 5 a fault has no verdict.
     """
     from evenkeel.cli import judge_runner

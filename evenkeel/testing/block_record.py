@@ -17,13 +17,14 @@ from msgspec.structs import replace
 from evenkeel.base.result.model import Experiment, Verdict
 from evenkeel.base.result.services import ServiceResult, best_by_name
 from evenkeel.base.result.verdict import merge
-from evenkeel.chaos.checks.history import History, SavedCalls
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.verdict import Decision
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.conclusion import grafana, history_file
+from evenkeel.chaos.experiment.conclusion import grafana
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.history import history_file
 from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.history import History, SavedCalls
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.report.failed_tests import name_of
@@ -105,11 +106,10 @@ class BlockRecord:
         )
         if history != self._published:
             self._published = history
-            conclusion = judge(history, history.policy)
             # Write the history to disk only once a test has an outcome, so that the writing does not delay its code.
             if self.outcome is not None and history.record.injected:
-                conclusion = history_file.keep(history, conclusion, self.run.settings.run_directory, self.run.id)
-            self._entry.update(msgspec.to_builtins(conclusion.result()))
+                history = history_file.keep(history, self.run.settings.run_directory, self.run.id)
+            self._entry.update(msgspec.to_builtins(judge(history, history.policy).result()))
         self._entry["attachments"] = self.attachments or {}
         if not any(value is self._entry for _, value in item.user_properties):
             item.user_properties.append((EXPERIMENT_REPORT_PROPERTY, self._entry))

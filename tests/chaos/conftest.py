@@ -11,12 +11,12 @@ import msgspec
 import pytest
 import yaml
 
-from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.faults import experiment
+from evenkeel.chaos.history import history_file
+from evenkeel.chaos.history.history import History
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, fake_nodes
 
@@ -98,10 +98,10 @@ def saved_histories_give_the_live_result(monkeypatch: pytest.MonkeyPatch) -> Non
     def without_texts(result: object) -> object:
         return json.loads(msgspec.json.encode(result), object_hook=lambda item: item | {"reason": "", "message": ""})
 
-    def save_and_compare(history: msgspec.Struct, path: Path) -> None:
+    def save_and_compare(history: History, path: Path) -> None:
         save(history, path)
-        loaded = history_file.load(path, type(history))
-        if isinstance(history, History):
+        loaded = history_file.load(path, type(history.section))
+        if history.section is None:
             live, saved = (judge(copy, copy.policy).result() for copy in (history, loaded))
             assert without_texts(saved) == without_texts(live)
 

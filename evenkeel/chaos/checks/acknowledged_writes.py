@@ -12,9 +12,9 @@ from contextlib import suppress
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.linearizable import SearchLimitError, describe_violation, find_violation
 from evenkeel.chaos.clients import figures
-from evenkeel.chaos.clients.prober.sample import Sample
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
+from evenkeel.chaos.history.sample import Sample
 from evenkeel.chaos.history.writes import (
     LOST,
     OUT_OF_ORDER,

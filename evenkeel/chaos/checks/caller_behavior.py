@@ -13,9 +13,9 @@ from typing import NamedTuple
 import msgspec
 
 from evenkeel.base.result.dependency_outcomes import Recovery, Response
-from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes.served import Sent
+from evenkeel.chaos.history.probe_target import LONG_TIMEOUT, Target
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 
 MIN_FAILURES = 3  # fewer, or a smaller share, may have another cause
 MIN_FAILED_SHARE = 0.05

@@ -15,13 +15,13 @@ from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery
 from evenkeel.base.result.matrix import Strength
 from evenkeel.chaos.checks import caller_behavior
 from evenkeel.chaos.checks.caller_behavior import Periods, ProbeSamples
-from evenkeel.chaos.checks.history import History
-from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT
-from evenkeel.chaos.clients.prober.sample import ProbeRecording, conclusive
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.faults.network.edge_filters import evidence_name
+from evenkeel.chaos.history.history import History
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.probe_target import LONG_TIMEOUT
+from evenkeel.chaos.history.sample import ProbeRecording, conclusive
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target
 
 CHECK_NAME = "dependency"

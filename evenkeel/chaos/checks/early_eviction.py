@@ -9,7 +9,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from evenkeel.base.result.impact import MIN_FAILED_REQUESTS, NEGLIGIBLE_OUTAGE_S
-from evenkeel.chaos.checks.history import History
+from evenkeel.chaos.history.history import History
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Target, parse_timestamp
 
 CHECK_NAME = "early-eviction"

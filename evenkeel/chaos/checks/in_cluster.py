@@ -12,9 +12,9 @@ import msgspec
 
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import probe_results
-from evenkeel.chaos.checks.history import History, Probes
 from evenkeel.chaos.faults.fault_checks import OfProbes
 from evenkeel.chaos.faults.injection_record import InjectionRecord
+from evenkeel.chaos.history.history import History, Probes
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
 
 CHECK_NAME = "clients-inside"

@@ -26,18 +26,18 @@ from evenkeel.chaos.checks import (
 )
 from evenkeel.chaos.checks.corroboration import errors
 from evenkeel.chaos.checks.corroboration.corroborate import corroborate
-from evenkeel.chaos.checks.history import History, unapplied
-from evenkeel.chaos.checks.record import Assertions, ExperimentRecord
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.traffic import objectives, outages
 from evenkeel.chaos.faults.catalogue import all_faults
 from evenkeel.chaos.faults.fault_checks import Eventually, FaultCheck, OfProbes, SingleLeader, by_type
 from evenkeel.chaos.faults.injection_record import InjectionRecord
-from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.history.calls import by_name, without_message
+from evenkeel.chaos.history.history import History, unapplied
 from evenkeel.chaos.history.metrics import Metrics
 from evenkeel.chaos.history.observer import LEASES
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.record import Assertions, ExperimentRecord
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.result import NOT_APPLICABLE, Check, Result, Target, parse_timestamp
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from itertools import groupby
 
-from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
 from evenkeel.chaos.history.leases import Election
+from evenkeel.chaos.history.leases import Leadership as Raft
 from evenkeel.chaos.result import Leadership, PrometheusObservation, parse_timestamp
 from evenkeel.kube.snapshot.views.leases import holder_hostname
 

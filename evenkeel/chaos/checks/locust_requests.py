@@ -10,10 +10,10 @@ from msgspec.structs import replace
 from evenkeel.base.profile import matches_any_glob
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.traffic import outages
-from evenkeel.chaos.clients.traffic.recording import MAX_SATURATED_TIME_FRACTION, LocustRun, Status, saturated_fraction
 from evenkeel.chaos.clients.traffic.user_traffic import CPU_HINT, OTHER_NAMES, TOO_MANY_NAMES
 from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call
+from evenkeel.chaos.history.locust_recording import MAX_SATURATED_TIME_FRACTION, LocustRun, Status, saturated_fraction
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
 from evenkeel.model.impact.outage_limit import OutageLimit
 

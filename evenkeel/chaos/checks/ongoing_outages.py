@@ -7,8 +7,8 @@ from itertools import takewhile
 from typing import NamedTuple
 
 from evenkeel.chaos.clients.outages import Outage, compute_outage
-from evenkeel.chaos.clients.prober.sample import ProbeRecording
 from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.sample import ProbeRecording
 
 MIN_PROBE_RESULT_WAIT_S = 3.0  # results from inside the cluster arrive with the delay of a log request
 CLEARLY_OVER_S = 5.0  # an outage that ends a little late is still measured to its end

@@ -8,7 +8,6 @@ from http import HTTPStatus
 from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
-from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.outages import (
     MAX_IGNORED_GAP_S,
@@ -21,12 +20,13 @@ from evenkeel.chaos.clients.outages import (
     find_stalls,
     possible_outages,
 )
-from evenkeel.chaos.clients.prober import config
-from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, REFERENCE
-from evenkeel.chaos.clients.prober.sample import RATE_ADVICE, ProbeRecording, Sample, conclusive
 from evenkeel.chaos.clients.probes.served import Sent
+from evenkeel.chaos.history import probe_target
+from evenkeel.chaos.history.history import History
 from evenkeel.chaos.history.latency import latency_quantiles, timeline
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.probe_target import LONG_TIMEOUT, REFERENCE
+from evenkeel.chaos.history.sample import RATE_ADVICE, ProbeRecording, Sample, conclusive
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, Target, Verdict
 from evenkeel.model.impact.outage_limit import OutageLimit
 
@@ -79,7 +79,7 @@ def targets(history: History, policy: Profile, recording: ProbeRecording) -> lis
 
 
 def _target(
-    history: History, policy: Profile, target: config.Target, samples: Sequence[Sample], measured: Outage
+    history: History, policy: Profile, target: probe_target.Target, samples: Sequence[Sample], measured: Outage
 ) -> Target:
     """Return the result for one probe: its outage judged against its limit, its latencies and its timeline."""
     limits, times = history.limits, history.times
@@ -110,7 +110,7 @@ def _target(
 
 
 def evaluate_outage(
-    target: config.Target,
+    target: probe_target.Target,
     measured: Outage,
     limit: OutageLimit,
     timestamp: Callable[[float], str],
@@ -157,7 +157,12 @@ def evaluate_outage(
 
 
 def _cut_short(
-    history: History, target: config.Target, samples: Sequence[Sample], measured: Outage, *, is_share_limited: bool
+    history: History,
+    target: probe_target.Target,
+    samples: Sequence[Sample],
+    measured: Outage,
+    *,
+    is_share_limited: bool,
 ) -> bool:
     """Return whether an outage was ended by the rollback or by the end of the measurement, not by a recovery.
 

@@ -11,11 +11,11 @@ from collections.abc import Iterable
 from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
-from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.clients.outages import MAX_IGNORED_GAP_S
-from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.history.fault_times import WallClock
+from evenkeel.chaos.history.history import History
 from evenkeel.chaos.history.poll_history import MAX_POLL_GAP_S, PollHistory
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Phase, Verdict
 
 PHASE_ORDER = ("detected", "acted", "recovered")

@@ -22,9 +22,9 @@ from evenkeel.chaos.clients.outages import (
     merge_intervals,
     overlap,
 )
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Sample, conclusive
 from evenkeel.chaos.history.latency import timeline
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import Sample, conclusive
 
 IntervalT = TypeVar("IntervalT", bound=Interval)
 SLICE_SAMPLES = 100  # a slice ends after these once the target is healthy

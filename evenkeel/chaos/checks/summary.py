@@ -9,8 +9,8 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.probe_summary import with_probes
 from evenkeel.chaos.checks import verdict
-from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.history import node_replacement
+from evenkeel.chaos.history.record import ExperimentRecord
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, UNKNOWN, Check, Result
 
 

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 
 from evenkeel.base.result.verdict import merge
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.checks.record import Assertions, ExperimentRecord, Influence, Stop
-from evenkeel.chaos.checks.record import Decision as Decision
+from evenkeel.chaos.history.record import Assertions, ExperimentRecord, Influence, Stop
+from evenkeel.chaos.history.record import Decision as Decision
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Target, Verdict, explain
 
 INTEGRITY_CHECKS = ("acknowledged-writes", "data", "single-leader")

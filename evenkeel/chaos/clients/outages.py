@@ -26,8 +26,8 @@ from math import fsum, inf
 import msgspec
 
 from evenkeel.base.result import model
-from evenkeel.chaos.clients.prober.sample import ERRORS, ProbeOutcome, Sample, conclusive
 from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.sample import ERRORS, ProbeOutcome, Sample, conclusive
 
 SUCCESS_THRESHOLD = 3  # this many consecutive successes end an outage; a single one may be luck
 STALL_THRESHOLD_S = 0.025  # a probe this late means that the prober did not run

@@ -24,7 +24,6 @@ from msgspec.structs import replace
 from evenkeel.base import progress
 from evenkeel.base.crash import raise_if_crash, reporting_crashes
 from evenkeel.base.timing import clock
-from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.addresses import relay
@@ -44,6 +43,7 @@ from evenkeel.chaos.experiment.steps import (
     sustaining,
 )
 from evenkeel.chaos.faults.fault_checks import Ending, by_type
+from evenkeel.chaos.history.history import History
 from evenkeel.chaos.history.outside_changes import ChangeWatcher, OwnWrites
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety import safety_session

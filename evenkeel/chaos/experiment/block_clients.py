@@ -9,7 +9,6 @@ from msgspec.structs import replace
 
 from evenkeel.base import progress
 from evenkeel.base.timing import clock
-from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import (
@@ -26,6 +25,7 @@ from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
 from evenkeel.chaos.experiment.steps import recovery, stop_conditions, unaccepted_outage
 from evenkeel.chaos.faults.fault_checks import Stage
+from evenkeel.chaos.history.history import History
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.monitor import StopCondition
 

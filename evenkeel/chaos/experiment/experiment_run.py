@@ -10,7 +10,6 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.base.profile import Profile
-from evenkeel.chaos.checks.record import Influence, Interference
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.experiment import Experiment
@@ -21,6 +20,7 @@ from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.history.observer import Observer
+from evenkeel.chaos.history.record import Influence, Interference
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.guard import GuardError

@@ -15,7 +15,6 @@ from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.timing import clock
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.attribution import ObservedDisruption, find_disruptions
-from evenkeel.chaos.checks.history import client_keys, judging_keys
 from evenkeel.chaos.checks.series import OutageSeries
 from evenkeel.chaos.clients.outages import (
     MAX_IGNORED_GAP_S,
@@ -23,7 +22,6 @@ from evenkeel.chaos.clients.outages import (
     Interval,
     merge_intervals,
 )
-from evenkeel.chaos.clients.prober import sample
 from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes.client import MAX_LAG_S
@@ -33,17 +31,22 @@ from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.experiment.block_clients import BlockClients
 from evenkeel.chaos.experiment.conclusion.disruptions import (
     POD_SAMPLES_FILE,
+    REMAINDER,
     SAMPLES_FILE,
-    Observation,
+    DuringSection,
     ObservedRequest,
     period_of,
 )
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import own_traffic
 from evenkeel.chaos.experiment.measuring.baseline import Baseline
+from evenkeel.chaos.history import sample
 from evenkeel.chaos.history.cluster_history import ClusterHistory, NodeState
+from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.follower import Follower, ReadGap
-from evenkeel.chaos.result import UNKNOWN, Check
+from evenkeel.chaos.history.history import History, client_keys, judging_keys
+from evenkeel.chaos.history.record import ExperimentRecord
+from evenkeel.chaos.result import UNKNOWN, Check, Result
 from evenkeel.chaos.safety.blast_radius import belongs_to_job
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.pod import LabelSelector, Pod
@@ -146,7 +149,7 @@ class ObservingClients(BlockClients):
         """
         return self._follower.is_settled(since)
 
-    def finish(self, checks: Sequence[Check] = ()) -> Observation:
+    def finish(self, checks: Sequence[Check] = ()) -> History:
         """Stop the clients, and return the observation's history.
 
         The history has the outages of each observed request (a *subject*), and the disruptions that were seen in the
@@ -180,24 +183,25 @@ class ObservingClients(BlockClients):
         # A hole is a period without samples.
         for outages in from_pods:
             outages.holes = [replace(hole, reason="no probe pod observed it") for hole in outages.holes]
-        return Observation(
-            period=period,
-            subjects=subjects,
-            series={outages.target.name: outages for outages in series},
-            disruptions=self.disruptions,
-            rows={row.name: row for row in self.plan.matrix.rows},
+        gaps = self._gap_checks(
+            [*interruptions, *self._uncovered(from_pods)], cluster_read_gaps, was_current=was_current
+        )
+        started = self._clock.format_timestamp(period.start)
+        return History(
+            experiment=Result(name=REMAINDER, verdict=UNKNOWN, started=started, unprobed=list(self.plan.unprobed)),
+            record=ExperimentRecord(checks=(*checks, *gaps)),
             policy=judging_keys(self.plan.profile),
             client_keys=client_keys(self.plan.profile),
             clock=self._clock,
-            readings=self.measurement.objective_readings,
-            checks=[
-                *checks,
-                *self._gap_checks(
-                    [*interruptions, *self._uncovered(from_pods)], cluster_read_gaps, was_current=was_current
-                ),
-            ],
-            unprobed=self.plan.unprobed,
-            continuous=not interruptions,
+            times=FaultTimes(started=period.start, ended=period.end),
+            objectives=self.measurement.objective_readings,
+            section=DuringSection(
+                subjects=subjects,
+                series={outages.target.name: outages for outages in series},
+                disruptions=self.disruptions,
+                rows={row.name: row for row in self.plan.matrix.rows},
+                continuous=not interruptions,
+            ),
         )
 
     def _uncovered(self, from_pods: Sequence[OutageSeries]) -> Iterator[str]:

@@ -9,18 +9,20 @@ from msgspec.structs import replace
 from evenkeel.base import progress
 from evenkeel.base.profile import ProfileError
 from evenkeel.chaos.checks.audits import Audits
-from evenkeel.chaos.checks.record import ExperimentRecord
+from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.starvation import SHARED_MACHINE_CHECK
 from evenkeel.chaos.checks.summary import Conclusion
-from evenkeel.chaos.clients.prober.sample import ERRORS, ProbeOutcome
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.block_clients import Probes
-from evenkeel.chaos.experiment.conclusion import grafana, history_file
+from evenkeel.chaos.experiment.conclusion import grafana
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.history import history_file
+from evenkeel.chaos.history.record import ExperimentRecord
+from evenkeel.chaos.history.sample import ERRORS, ProbeOutcome
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Result
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.snapshot.snapshot import Unreadable
@@ -128,7 +130,8 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
     block.verify_recovery()
     conclusion = block.conclusion()
     if conclusion.record.injected:
-        conclusion = history_file.keep(block.history, conclusion, settings.run_directory, experiment_run.id)
+        history = history_file.keep(block.history, settings.run_directory, experiment_run.id)
+        conclusion = judge(history, history.policy)
     if note := grafana.annotate_run(settings, experiment_run.profile, conclusion.result()):
         conclusion = conclusion.with_note(note)
     built_in = catalogue.is_built_in(fault)  # the actions of a user's own file may not be repeatable

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import LEASES, Change
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.safety.preflight import Permission, Refusal
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.snapshot.views.leases import holder_hostname

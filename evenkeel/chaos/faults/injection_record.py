@@ -10,9 +10,9 @@ import msgspec
 from evenkeel.base.profile import Profile
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.outages import MAX_IGNORED_GAP_S, SUCCESS_THRESHOLD
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample, conclusive
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import MAX_POLL_GAP_S, NEVER
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample, conclusive
 from evenkeel.chaos.result import Check, checked
 
 MAX_HANGING_REQUEST_FRACTION = 0.05  # of the requests that fail

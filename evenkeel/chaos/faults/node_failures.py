@@ -16,8 +16,9 @@ from evenkeel.chaos.faults import elections, replacements
 from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault import Evidence, Persistence, all_changed
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.safety.blast_radius import Effect, Footprint
 from evenkeel.chaos.safety.preflight import Refusal, require_etcd_quorum, require_surviving_nodes
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action

@@ -9,10 +9,11 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.history.observer import Poller
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 
 
 @dataclass(frozen=True)

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from urllib.parse import urlencode
 
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes.api_server import api_target
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.victim import NoVictimError
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.kube.rest import RestError, resource_path
 

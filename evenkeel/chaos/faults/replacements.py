@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.history.observer import PODS, AppPod, Change, pod_poller_name
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 
 POD_NOT_READY_EVENT = "pod-not-ready"
 REPLACEMENT_CREATED_EVENT = "replacement-created"

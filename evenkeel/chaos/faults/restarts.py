@@ -11,9 +11,10 @@ from msgspec.structs import replace
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults.fault import Evidence, all_changed
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import PODS, STATIC_PODS, AppPod, Change, StaticPod
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import ContainerStatus
 

@@ -1,10 +1,8 @@
-"""Records what happens during an experiment: the fault's times, the changes in the cluster, and the clients' calls.
+"""What happened during a test: the recorders, the one `History` that they fill, and its file.
 
-`calls` and `fault_times` define the basic data, so read them first. Three recorders read the cluster from background
-threads. `observer` polls it several times a second, to time the steps of a recovery. `follower` watches nodes and pods
-for long periods, and fills a `cluster_history` or `pod_lives`. `outside_changes` notices changes that others make.
-`metrics` and `writes` hold what was read from Prometheus and from data stores. `evenkeel.chaos.checks` and
-`evenkeel.chaos.prove` judge these records.
+Read `history` first. `history_file` saves and loads it, and `migrations` reads the files of earlier releases. Three
+recorders read the cluster from background threads. `observer` polls it several times a second, to time the steps of a
+recovery. `follower` watches nodes and pods for long periods. `outside_changes` notices changes that others make.
 
-Times are seconds on the monotonic clock, unless a docstring says otherwise.
+Times are seconds on the monotonic clock, and `NEVER` for what did not happen.
 """

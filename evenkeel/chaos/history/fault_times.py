@@ -20,6 +20,7 @@ class FaultTimes(msgspec.Struct, kw_only=True):
     rollback_finished: float = NEVER
     healthy: float = NEVER  # apart from what the faults of enclosing blocks have hit
     effects_ended: float = NEVER  # the fault's own applications had stayed healthy, which an enclosing fault may delay
+    ended: float = NEVER  # of a load test or an observation, which lasts from `started` until then
     evicted_early: float = NEVER  # the pods of the failed nodes were deleted before their tolerations had ended
     skipped_s: float = 0.0  # by so many seconds
 

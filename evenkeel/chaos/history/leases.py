@@ -12,6 +12,14 @@ LEASES_PATH = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
 MAX_HISTORY_RETRIES = 5  # consecutive polls that may fail because a Lease's history can't be read
 
 
+class Leadership(msgspec.Struct, frozen=True):
+    """The leader of etcd and the Raft term, as one member reports them."""
+
+    leader: str
+    """The leader's member name, which is its node's name in kubeadm clusters. "none" if there is none."""
+    term: int
+
+
 class Election(msgspec.Struct, frozen=True, kw_only=True):
     """The state of a leader election Lease, at a poll or at some moment since the previous poll."""
 

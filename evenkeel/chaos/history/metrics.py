@@ -110,3 +110,15 @@ class NoMetrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):
     reason: str
     responded: bool
     named_by_user: bool
+
+
+class Reading(msgspec.Struct, frozen=True):
+    """The result of an objective's range query, which has `step_count` steps.
+
+    If `problem` is not empty, the data is incomplete. The objective can then fail, but it can't pass.
+    """
+
+    series: Sequence[Series] = ()
+    step_count: int = 0
+    problem: str = ""
+    is_required: bool = True  # whether an unknown result of this objective affects the verdict of the fault

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 from evenkeel.base.cpus import usable_cpus
 from evenkeel.base.result.loads import Generator
-from evenkeel.chaos.clients.traffic.recording import MAX_SATURATED_TIME_FRACTION, is_saturated
+from evenkeel.chaos.history.locust_recording import MAX_SATURATED_TIME_FRACTION, is_saturated
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
 
 # The share of this machine's CPUs that Locust may use. Beside a local cluster, Locust at normal priority sent its

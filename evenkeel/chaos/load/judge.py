@@ -12,26 +12,27 @@ from msgspec.structs import replace
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.loads import Load, LoadEvent, LoadMetric
 from evenkeel.chaos.checks import locust_requests, starvation, verdict
-from evenkeel.chaos.checks.history import unapplied
-from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.clients.traffic import objectives, outages
+from evenkeel.chaos.history.history import History, unapplied
+from evenkeel.chaos.history.record import ExperimentRecord
 from evenkeel.chaos.load import catalogue
 from evenkeel.chaos.load.evaluation import Evaluation, explain
-from evenkeel.chaos.load.recording import CPU_WAIT, LoadHistory, LoadRecording
+from evenkeel.chaos.load.recording import CPU_WAIT, LoadRecording
 from evenkeel.chaos.load.series import to_series
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target, Verdict, outage_text
 from evenkeel.model.impact.outage_limit import OutageLimit, ServiceClass, allowed_outage
 
+DESCRIPTION = ("name", "title", "variant", "target", "driver", "reason_code", "started", "finished", "history")
 
-def judge(history: LoadHistory, policy: Profile) -> Load:
+
+def judge(history: History, policy: Profile) -> Load:
     """Return the result of a load test. It has figures only if the scenario ran to its end.
 
-    A figure is one measured value with its limit and its verdict. `policy` is the run's own policy, or another one when
-    a saved history is judged again. If the history can't show whether that other policy is met, this is recorded as a
-    problem.
+    If the history can't show whether another `policy` than the run's own is met, this is recorded as a problem.
     """
     scenario = catalogue.all_scenarios()[history.experiment.name]
-    control, recording, record = scenario.controls[0], history.recording, history.record
+    recording: LoadRecording = history.section
+    control, record = scenario.controls[0], history.record
     origin = recording.time_origin
     series = [to_series(track, origin) for track in recording.tracks]
     evaluation = Evaluation(control, policy.budgets)
@@ -41,7 +42,7 @@ def judge(history: LoadHistory, policy: Profile) -> Load:
         series[0].latency_target_s = evaluation.latency_target_s
         figures = [*evaluation.figures, *_user_figures(history, policy, control)]
         # If other processes took the machine's CPU, a missed time limit may be unknown instead of failed.
-        if contention := starvation.contention(history.cpu_usage):
+        if contention := starvation.contention(history.cluster.cpu_usage):
             figures = [_unless_starved(figure, contention) for figure in figures]
         record = record_of(figures, recording.inconclusive_reason or _overload(recording, figures))
     # Another policy can't pass if the run has waived a figure, or did not send the requests that this policy asks for.
@@ -51,8 +52,9 @@ def judge(history: LoadHistory, policy: Profile) -> Load:
         record = replace(record, problems=(*record.problems, waived))
     decision = verdict.decide(replace(record, problems=(*record.problems, *unapplied(history.client_keys, policy))))
     marks = sorted([*recording.marks, *evaluation.marks], key=lambda mark: mark.at)
-    return replace(
-        history.experiment,
+    return Load(
+        **{name: getattr(history.experiment, name) for name in DESCRIPTION},
+        controls=list(scenario.controls),
         verdict=decision.verdict,
         reason=f"all {len(record.checks)} within their limits" if decision.verdict == PASS else decision.reason,
         metrics=figures,
@@ -111,10 +113,11 @@ def _unless_starved(figure: LoadMetric, contention: starvation.Contention) -> Lo
     return figure
 
 
-def _user_figures(history: LoadHistory, policy: Profile, control: str) -> Iterator[LoadMetric]:
+def _user_figures(history: History, policy: Profile, control: str) -> Iterator[LoadMetric]:
     """Yield the figures of the user's locustfile and of the policy's objectives."""
     if history.locust is not None:
-        period = outages.Period(start=history.began, end=history.ended, format_timestamp=history.clock.format_timestamp)
+        times = history.times
+        period = outages.Period(start=times.started, end=times.ended, format_timestamp=history.clock.format_timestamp)
         limit_s = request_limit(policy, control).seconds
         targets, check = locust_requests.evaluate(history.locust, period, limit_s, policy.traffic.observe_only)
         for target in targets:

@@ -1,26 +1,19 @@
-"""The history of one load test, with pure functions to query it. All times are seconds on one monotonic clock."""
+"""A load test's section of the history, with pure functions to query it."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from itertools import pairwise
 
 import msgspec
 
-from evenkeel.base.profile import Profile
-from evenkeel.base.result.loads import Load
-from evenkeel.chaos.checks.record import ExperimentRecord
-from evenkeel.chaos.clients.traffic.objectives import Reading
-from evenkeel.chaos.clients.traffic.recording import LocustRun
-from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.history.poll_history import PollHistory
 from evenkeel.chaos.load import generator
 from evenkeel.chaos.load.sampler import WorkloadSample
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
 from evenkeel.chaos.load.traffic import LoadTraffic
-from evenkeel.kube.clusters.pressure import CpuUsage
 from evenkeel.kube.prometheus.series import Series
 
 MAX_UNRECORDED_TRAFFIC_S = 2  # seconds that may be missing, because the first and the last are incomplete
@@ -128,7 +121,7 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
         return f"{polls.kind} could not be read for {ended - began:.1f} s, {since}{polls.last_error_suffix(ended)}"
 
 
-class LoadRecording(msgspec.Struct, kw_only=True):
+class LoadRecording(msgspec.Struct, kw_only=True, tag_field="of", tag="load"):
     """The traffic statistics, pod samples and marks that a scenario has recorded for its services."""
 
     tracks: list[ServiceRecording] = []
@@ -178,19 +171,3 @@ class LoadRecording(msgspec.Struct, kw_only=True):
             (track.name, track.traffic_gap(ended) or track.sampling_gap(marks[0], marks[-1])) for track in self.tracks
         ]
         return next((f"{name}: {reason}" for name, reason in reasons if reason), "")
-
-
-class LoadHistory(msgspec.Struct, kw_only=True, tag_field="format", tag="evenkeel.load-history/v1"):
-    """The content of a load test's history file. Fields mean the same as in the `History` of a fault."""
-
-    experiment: Load
-    policy: Profile
-    client_keys: Mapping[str, int] = {}
-    clock: WallClock
-    record: ExperimentRecord = ExperimentRecord()  # why the scenario did not run to its end, if so
-    began: float = 0.0
-    ended: float = 0.0
-    recording: LoadRecording = msgspec.field(default_factory=LoadRecording)
-    cpu_usage: list[CpuUsage | None] = []
-    locust: LocustRun | None = None  # the user's own locustfile
-    objectives: Mapping[str, Reading] = {}

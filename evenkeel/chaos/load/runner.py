@@ -14,29 +14,31 @@ import msgspec
 
 from evenkeel.base import progress
 from evenkeel.base.result.loads import Load as Result
+from evenkeel.base.result.model import Experiment
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
-from evenkeel.chaos.checks.history import client_keys, judging_keys
-from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.clients.traffic.objectives import ObjectiveError
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import own_traffic
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.runner import without_fault
+from evenkeel.chaos.history import history_file
+from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.history import ClusterEvents, History, client_keys, judging_keys
+from evenkeel.chaos.history.record import ExperimentRecord
 from evenkeel.chaos.load import catalogue
 from evenkeel.chaos.load.catalogue import UsageError
 from evenkeel.chaos.load.context import SERVICE_UNDER_TEST, LoadContext, NotApplicableError, node_port_url
 from evenkeel.chaos.load.judge import judge, request_limit
 from evenkeel.chaos.load.load_block import around_scenario
 from evenkeel.chaos.load.operations import LedgerError
-from evenkeel.chaos.load.recording import LoadHistory
+from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, PROBES_VARIANT, USER_VARIANTS, LoadScenario
 from evenkeel.chaos.load.traffic import Rates, TrafficError
 from evenkeel.chaos.result import UNKNOWN, timestamp
@@ -111,24 +113,19 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         without_fault(scenario.name, settings, OBSERVE_PERMISSIONS + (() if own_service else DEPLOY_PERMISSIONS))
     )
     cluster = block.run.context.cluster
-    result = Result(
+    described = Experiment(
         name=scenario.name,
         title=scenario.title,
         variant=variant,
-        controls=list(scenario.controls),
         target=str(settings.app) if own_service else "",
         driver=cluster.provider,
         verdict=UNKNOWN,
         started=timestamp(clock.unix_time()),
     )
     traffic_preflight.check(settings)
-    history = LoadHistory(
-        experiment=result,
-        policy=judging_keys(block.run.profile),
-        client_keys=client_keys(block.run.profile),
-        clock=block.run.clock,
-    )
-    history.cpu_usage.append(cluster.cpu_usage())
+    measurement = Measurement()
+    cpu_usage = [cluster.cpu_usage()]
+    times, record, recording, locust = FaultTimes(), ExperimentRecord(), LoadRecording(), None
     try:
         # A run that is confined to one namespace skips this check, because `around_scenario` refuses it anyway.
         if not (variant == OWN_SERVICE_VARIANT or cluster.confined_to):
@@ -137,66 +134,62 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         with around_scenario(block):
             context = _create_context(block.run, settings, variant)
             context.rates = rates
-            result.target = result.target or f"{context.namespace}/{SERVICE_UNDER_TEST}"
-            _record(block.run, scenario, context, history)
+            described.target = described.target or f"{context.namespace}/{SERVICE_UNDER_TEST}"
+            try:
+                _run_beside_own_traffic(block.run, scenario, context, measurement, times)
+                locust = None if measurement.traffic is None else measurement.traffic.finish()
+                if lapse := access.describe_lapse(context.rest, times.started):
+                    record = ExperimentRecord(problems=(lapse,))
+            finally:
+                measurement.stop()
+                cpu_usage.append(cluster.cpu_usage())
+                recording = context.stop()
     except (LocustfileError, ObjectiveError) as error:
-        history.record = ExperimentRecord(problems=(str(error),))
+        record = ExperimentRecord(problems=(str(error),))
     except NotApplicableError as error:
-        history.record = ExperimentRecord(not_applicable=str(error))
+        record = ExperimentRecord(not_applicable=str(error))
     except (ClusterError, TrafficError, LedgerError, GuardError, JournalError, RollbackError) as error:
-        result.reason_code = block.conclusion().measured.reason_code
-        history.record = ExperimentRecord(problems=(f"{type(error).__name__.removesuffix('Error')}: {error}",))
-    result.finished = timestamp(clock.unix_time())
-    _save(history, settings)
+        described.reason_code = block.conclusion().measured.reason_code
+        record = ExperimentRecord(problems=(f"{type(error).__name__.removesuffix('Error')}: {error}",))
+    described.finished = timestamp(clock.unix_time())
+    history = History(
+        experiment=described,
+        record=record,
+        policy=judging_keys(block.run.profile),
+        client_keys=client_keys(block.run.profile),
+        clock=block.run.clock,
+        times=times,
+        cluster=ClusterEvents(cpu_usage=cpu_usage),
+        locust=locust,
+        objectives=measurement.objective_readings,
+        section=recording,
+    )
+    history = history_file.keep(history, settings.run_directory, f"{scenario.name}-{secrets.token_hex(3)}")
     result = judge(history, history.policy)
-    contention = starvation.contention(history.cpu_usage)
+    contention = starvation.contention(cpu_usage)
     was_starved = contention is not None and contention.starved
     # A test without figures (`metrics`) did not run to its end. It must not be repeated, because its changes may still
     # be in place.
     return result, was_starved and result.verdict == UNKNOWN and bool(result.metrics)
 
 
-def _record(run: ExperimentRun, scenario: LoadScenario, context: LoadContext, history: LoadHistory) -> None:
-    """Run the scenario beside the user's own traffic, and add all measurements to `history`, also after an error.
-
-    The user's own traffic is their locustfile. The policy's PromQL objectives are read together with it.
-    """
-    measurement = Measurement()
-
+def _run_beside_own_traffic(
+    run: ExperimentRun, scenario: LoadScenario, context: LoadContext, measurement: Measurement, times: FaultTimes
+) -> None:
     def start_objectives() -> None:
         own_traffic.start_objectives(run, measurement)
-        history.began = clock.now()
+        times.started = clock.now()
 
-    try:
-        # This variant waits until the service is idle, so no other traffic may run. Only the objectives are read, from
-        # the moment at which the scenario's first requests succeed.
-        if context.variant == PROBES_VARIANT:
-            context.on_baseline = start_objectives
-        else:
-            own_traffic.start(run, measurement, lambda: request_limit(run.profile, scenario.controls[0]))
-        history.began = clock.now()
-        scenario.run(context)
-        history.ended = clock.now()
-        own_traffic.finish(measurement, history.began, history.ended)
-        history.locust = None if measurement.traffic is None else measurement.traffic.finish()
-        history.objectives = measurement.objective_readings
-        if lapse := access.describe_lapse(context.rest, history.began):
-            history.record = ExperimentRecord(problems=(lapse,))
-    finally:
-        measurement.stop()
-        history.cpu_usage.append(context.cluster.cpu_usage())
-        history.recording = context.stop()
-
-
-def _save(history: LoadHistory, settings: Settings) -> None:
-    """Save the history beside run.json, if there is one, and name the file in the result."""
-    name = f"{history.experiment.name}-{secrets.token_hex(3)}{history_file.SUFFIX}"
-    try:
-        if settings.run_directory:
-            history_file.save(history, Path(settings.run_directory, name))
-            history.experiment.history = name
-    except history_file.HistoryError as error:
-        progress.report(str(error))
+    # This variant waits until the service is idle, so no other traffic may run. Only the objectives are read, from the
+    # moment at which the scenario's first requests succeed.
+    if context.variant == PROBES_VARIANT:
+        context.on_baseline = start_objectives
+    else:
+        own_traffic.start(run, measurement, lambda: request_limit(run.profile, scenario.controls[0]))
+    times.started = clock.now()
+    scenario.run(context)
+    times.ended = clock.now()
+    own_traffic.finish(measurement, times.started, times.ended)
 
 
 def _create_context(run: ExperimentRun, settings: Settings, variant: str) -> LoadContext:

@@ -8,10 +8,10 @@ import pytest
 
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.pods.pod_kill import PodKill
 from evenkeel.chaos.history.observer import PODS
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.result import parse_timestamp
 from tests.adversarial.measurement.conftest import OnInjection, signal_prober
 

@@ -8,9 +8,9 @@ import msgspec
 import pytest
 
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import ProbeRecording, suspended_s
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.history.sample import ProbeRecording, suspended_s
 
 pytestmark = pytest.mark.integration(waits=True)
 

@@ -9,10 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.history.probe_target import Target
 from tests.adversarial.measurement.conftest import OnInjection, current_prober
 from tests.chaos.fake_api import FakeApi
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from evenkeel.chaos.checks import recoveries
-from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.history.poll_history import PollHistory
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.result import Check
 
 ERROR = "GET /api/v1/namespaces/reference/pods: no answer"

@@ -10,8 +10,9 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.cli.report import app
 from evenkeel.cli.suite_runner import audit
 from evenkeel.kube.snapshot import manifests, saved

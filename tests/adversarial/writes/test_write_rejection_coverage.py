@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from evenkeel.base.profile import Profile
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.faults.injection_record import InjectionRecord
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 
 
 def injection_record(until: float) -> InjectionRecord:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from evenkeel.chaos.clients.prober.sample import Sample
+from evenkeel.chaos.history.sample import Sample
 from tests.adversarial.writes.writes import StubApi, acknowledged, check_writes, page, stored_write
 
 

@@ -8,9 +8,9 @@ from typing import Any
 import msgspec
 
 from evenkeel.chaos.checks import acknowledged_writes
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes.api_writes import read_back
 from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.run_namespace import RUN_LABEL
 from evenkeel.kube.rest import Rest, RestError

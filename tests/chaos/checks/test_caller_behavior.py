@@ -10,8 +10,8 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.dependency_outcomes import Recovery, Response
 from evenkeel.chaos.checks.caller_behavior import Periods, ProbeSamples, recovery, response
-from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
+from evenkeel.chaos.history.probe_target import LONG_TIMEOUT, Target
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 
 PERIODS = Periods(baseline=-3, injected=0, in_place=0, released=12, ended=15)
 PROBE = Target(name="cart", url="http://cart/api", kind="app", interval_s=0.1, timeout_s=1, functional=True)

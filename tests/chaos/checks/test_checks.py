@@ -9,11 +9,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts, single_leader, starvation
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.leases import Election
 from evenkeel.chaos.history.observer import Change, StaticPod
 from evenkeel.chaos.history.poll_history import PollHistory
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.chaos.history.writes import ApiWrites
 from evenkeel.chaos.result import Check, Result
 from evenkeel.kube.clusters.pressure import CpuUsage

@@ -6,10 +6,10 @@ import pytest
 
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import acknowledged_writes
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.chaos.history.writes import ApiWrites
 
 PROFILE = Profile(name="test", budgets={"F-15": {"return": 3, "refusal": 2}})

@@ -9,16 +9,16 @@ import yaml
 
 from evenkeel.base import profile
 from evenkeel.chaos.checks import locust_requests
-from evenkeel.chaos.checks.history import judging_keys
-from evenkeel.chaos.checks.outage_limit import ClientLimits
 from evenkeel.chaos.checks.probe_results import evaluate_outage
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic.outages import Period
-from evenkeel.chaos.clients.traffic.recording import LocustRecording, LocustRun, Request, Status
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.files import custom
+from evenkeel.chaos.history.client_limits import ClientLimits
 from evenkeel.chaos.history.fault_times import WallClock
+from evenkeel.chaos.history.history import judging_keys
+from evenkeel.chaos.history.locust_recording import LocustRecording, LocustRun, Request, Status
 from tests.chaos import own_files
 from tests.chaos.prove.trials import END, Failing, requests
 

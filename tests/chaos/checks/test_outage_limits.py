@@ -10,12 +10,12 @@ import yaml
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario
-from evenkeel.chaos.checks.outage_limit import ClientLimits
-from evenkeel.chaos.clients.prober.config import REFERENCE, Target
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.experiment.conclusion.disruptions import observed_limit
 from evenkeel.chaos.experiment.measuring import service_names
 from evenkeel.chaos.faults.catalogue import all_faults
+from evenkeel.chaos.history.client_limits import ClientLimits
+from evenkeel.chaos.history.probe_target import REFERENCE, Target
 from evenkeel.kube.snapshot import manifests
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.impact.matrix import estimate_matrix

@@ -10,10 +10,10 @@ from msgspec.structs import replace
 
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.clients.outages import compute_outage
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, Sample
 from tests.chaos.fake_api import FakeApi
 
 pytestmark = pytest.mark.integration(waits=True)

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.chaos.checks import recoveries
-from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.history.poll_history import PollHistory
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.result import Check
 
 INJECTED, ENDED = 100.0, 130.0

@@ -9,10 +9,10 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.model import Bucket, Window
 from evenkeel.chaos.checks import starvation
-from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import run, runner
 from evenkeel.chaos.history.fault_times import WallClock
+from evenkeel.chaos.history.record import ExperimentRecord
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict
 from evenkeel.kube.clusters.nodes.operations import NodeOperations
 from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, KERNEL_OVERHEAD, CpuUsage

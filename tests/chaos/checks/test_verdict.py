@@ -10,11 +10,11 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome, Recovery, Response
-from evenkeel.chaos.checks.record import ExperimentRecord, Stop
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.checks.verdict import decide
 from evenkeel.chaos.experiment import run
 from evenkeel.chaos.history import node_replacement
+from evenkeel.chaos.history.record import ExperimentRecord, Stop
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Target, Verdict, checked
 
 APP = Target(name="app", kind="app", verdict=PASS, budget_s=5, requests=100, longest_outage_s=1)

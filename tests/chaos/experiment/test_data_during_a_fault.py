@@ -15,7 +15,7 @@ from evenkeel.chaos.checks import acknowledged_writes
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.conclusion import history_file
+from evenkeel.chaos.history import history_file
 from evenkeel.chaos.result import Check, Result
 from tests.chaos.clients.data import servers
 from tests.chaos.clients.data.histories import read, write

@@ -287,5 +287,5 @@ def test_pod_fault_does_not_import_the_official_kubernetes_client(api: FakeApi, 
         run.wait_for_injection()
     finally:
         run.close()
-    assert "evenkeel.chaos.clients.prober.config" in run.output, "the interpreter lists its imports"
+    assert "evenkeel.chaos.history.probe_target" in run.output, "the interpreter lists its imports"
     assert "kubernetes.client" not in run.output

@@ -13,11 +13,11 @@ from msgspec.structs import replace
 from typer.testing import CliRunner
 
 from evenkeel.chaos.checks import ongoing_outages
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.steps import unaccepted_outage
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.result import Result, parse_timestamp
 from evenkeel.chaos.safety.monitor import Monitor, StopCondition, Stopped
 from evenkeel.cli import prove

@@ -9,8 +9,6 @@ import msgspec
 import pytest
 
 from evenkeel.base.timing import clock
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun, Injection
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
@@ -19,6 +17,8 @@ from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.result import Check
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.rest import RestError

@@ -7,9 +7,9 @@ from collections.abc import Mapping
 import pytest
 
 from evenkeel.base import profile
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.network.bad_link import IMPAIRMENTS, BadLink, check_errors_and_latency
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE
 
 

@@ -10,7 +10,6 @@ from msgspec.structs import replace
 from evenkeel.base.result.dependency_outcomes import Impairment
 from evenkeel.base.result.model import Bucket, Window
 from evenkeel.chaos.checks import dependencies
-from evenkeel.chaos.clients.prober.sample import ProbeRecording
 from evenkeel.chaos.context import edges
 from evenkeel.chaos.context.edges import EdgeObservation
 from evenkeel.chaos.context.settings import Settings
@@ -22,6 +21,7 @@ from evenkeel.chaos.experiment.steps import consent, injection, preparation
 from evenkeel.chaos.faults.network import edge_resolution
 from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.sample import ProbeRecording
 from evenkeel.chaos.result import Result, Target, Verdict
 from evenkeel.kube.clusters.nodes.pod_filter import Destination
 from tests.chaos.checks.test_caller_behavior import PROBE, Caller, during, probed

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.base import profile
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.network.endpoint_failure import (
     FAILURE_DURATION_S,
@@ -16,6 +15,7 @@ from evenkeel.chaos.faults.network.endpoint_failure import (
 )
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import Change
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from tests.chaos.faults.observations import observation_of, required_steps
 
 VICTIM = Victim(kind="Pod", name="web-1", namespace="shop", target="refuses")

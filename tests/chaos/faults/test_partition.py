@@ -10,11 +10,11 @@ import pytest
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.etcd.etcd import Leadership
 from evenkeel.chaos.faults.fault import Evidence
 from evenkeel.chaos.faults.network.partition import LINK_VICTIM_KIND, Partition
 from evenkeel.chaos.faults.observers import has_recovered, recovery_steps
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.history.leases import Leadership
 from evenkeel.chaos.history.observer import AppPod
 from evenkeel.chaos.safety.rollback import resolve
 from evenkeel.kube.clusters.cluster import Cluster, Direction, ProviderNode

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from evenkeel.chaos.checks import leaders
 from evenkeel.chaos.checks.corroboration.recovered import etcd_leader
-from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
 from evenkeel.chaos.history.leases import Election
+from evenkeel.chaos.history.leases import Leadership as Raft
 from evenkeel.chaos.result import PrometheusObservation, timestamp
 from tests.chaos.checks.test_corroboration import query_period, scraped
 

@@ -14,13 +14,14 @@ from evenkeel.base.profile import Profile
 from evenkeel.base.result.loads import Load, LoadMetric
 from evenkeel.chaos.checks.verdict import decide
 from evenkeel.chaos.history.fault_times import WallClock
+from evenkeel.chaos.history.history import History
 from evenkeel.chaos.load import catalogue
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.judge import judge, record_of
-from evenkeel.chaos.load.recording import LoadHistory, LoadRecording
+from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.sampler import PodSample, WorkloadSample
 from evenkeel.chaos.load.scaling_confirmation import NOT_CONFIRMED
-from evenkeel.chaos.result import Verdict
+from evenkeel.chaos.result import Result, Verdict
 from evenkeel.kube.prometheus.series import Series
 
 FOLDER = Path(__file__).parent / "recordings"
@@ -58,11 +59,9 @@ def verdict(figures: list[LoadMetric]) -> Verdict:
     return decide(record_of(figures)).verdict
 
 
-def history_of(
-    recording: LoadRecording, scenario: str, variant: str = "", policy: Profile | None = None
-) -> LoadHistory:
-    started = Load(name=scenario, variant=variant, verdict=Verdict.UNKNOWN)
-    return LoadHistory(experiment=started, policy=policy or profile.load("lab"), clock=WallClock(), recording=recording)
+def history_of(recording: LoadRecording, scenario: str, variant: str = "", policy: Profile | None = None) -> History:
+    started = Result(name=scenario, variant=variant, verdict=Verdict.UNKNOWN)
+    return History(experiment=started, policy=policy or profile.load("lab"), clock=WallClock(), section=recording)
 
 
 def judged(recording: LoadRecording, scenario: str, variant: str = "", policy: Profile | None = None) -> Load:

@@ -41,7 +41,7 @@ def existing_service_settings(settings: Settings, service: LocalServer, monkeypa
     ):
         monkeypatch.setattr(f"evenkeel.chaos.load.scenarios.autoscaling.{name}", value)
     # On a busy test machine, one late second out of five would make the verdict unknown.
-    monkeypatch.setattr("evenkeel.chaos.clients.traffic.recording.MAX_TIMER_LAG_S", 60.0)
+    monkeypatch.setattr("evenkeel.chaos.history.locust_recording.MAX_TIMER_LAG_S", 60.0)
     monkeypatch.setattr("evenkeel.chaos.load.recording.MAX_UNRECORDED_TRAFFIC_S", 60)
     return msgspec.structs.replace(settings, app_url=service.url.rstrip("/"))
 

@@ -71,7 +71,7 @@ def test_a_late_generator_is_given_a_second_attempt_only_on_a_starved_machine(
     other_cpus: float, repeated: bool, service: LocalServer, settings: Settings, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     share_machine(monkeypatch, other=other_cpus)
-    monkeypatch.setattr("evenkeel.chaos.clients.traffic.recording.MAX_TIMER_LAG_S", 0.0)
+    monkeypatch.setattr("evenkeel.chaos.history.locust_recording.MAX_TIMER_LAG_S", 0.0)
     result = runner.run("manual-scaling", settings)
     assert (result.verdict, result.repeated) == ("unknown", repeated)
 

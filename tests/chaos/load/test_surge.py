@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from evenkeel.base.profile.fields import MAX_LOCUST_USERS, Probe
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment.conclusion import history_file
+from evenkeel.chaos.history import history_file
 from evenkeel.chaos.load import own_service, runner, scale_down_window, surge
 from evenkeel.chaos.load.seconds import sum_stats
 from evenkeel.chaos.load.traffic import RunningTraffic
@@ -102,7 +102,7 @@ def test_an_autoscaler_is_driven_up_and_down_and_judged_by_its_real_window(
         monkeypatch.setattr(surge, name, value)
     monkeypatch.setattr("evenkeel.chaos.load.recording.MIN_RECOVERED_S", 1)
     monkeypatch.setattr("evenkeel.chaos.load.scaling_confirmation.SCRAPE_LAG_S", 0)
-    monkeypatch.setattr("evenkeel.chaos.clients.traffic.recording.MAX_TIMER_LAG_S", 60.0)
+    monkeypatch.setattr("evenkeel.chaos.history.locust_recording.MAX_TIMER_LAG_S", 60.0)
     policies = {
         "probes": {"probes": {"reference/web": [{"headers": {"Authorization": "s3cret"}}]}},
         "locustfile": {"traffic": {"locustfile": "users.py", "host": service.url.rstrip("/"), "users": 2}},

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.chaos.clients.traffic.recording import LocustRecording, Request, Status
+from evenkeel.chaos.history.locust_recording import LocustRecording, Request, Status
 from evenkeel.chaos.load import generator, seconds
 from evenkeel.chaos.load.seconds import TrafficStats
 

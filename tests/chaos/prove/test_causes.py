@@ -12,7 +12,7 @@ from evenkeel.base.result.dependencies import Edge
 from evenkeel.base.result.matrix import Scenario, Strength
 from evenkeel.base.result.plan import Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
-from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome
+from evenkeel.chaos.history.sample import Content, ProbeOutcome
 from evenkeel.chaos.prove.judge.diagnosis import diagnose
 from evenkeel.chaos.prove.judge.trial import Requests
 from evenkeel.chaos.prove.plan.model import KUBERNETES_API, Application, PlannedFault

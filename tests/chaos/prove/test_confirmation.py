@@ -21,7 +21,7 @@ from evenkeel.base.result.measurement import measured_cell
 from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.plan import Omission, Stage, WeaknessKind
 from evenkeel.chaos.clients.functions.journeys import Settlement
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
+from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge import control_group
 from evenkeel.chaos.prove.judge.coverage import Caveat
 from evenkeel.chaos.prove.judge.findings import MAX_ATTEMPTS, Findings

@@ -8,10 +8,10 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.clients.probes import service_requests
 from evenkeel.chaos.clients.probes.service_requests import RequestHistory
 from evenkeel.chaos.history.calls import CallHistory
+from evenkeel.chaos.history.sample import ProbeOutcome
 from tests.chaos.prove.trials import START, Failing, hanging, refused, requests
 
 WARM_UP_S = 30

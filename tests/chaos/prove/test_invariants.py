@@ -18,9 +18,9 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Invariant, Stage, Weakness
 from evenkeel.base.result.plan import WeaknessKind as Kind
 from evenkeel.chaos.clients.functions.settling import Settlement, settle
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge import causes, reproducers
 from evenkeel.chaos.prove.judge.coverage import Caveat
 from evenkeel.chaos.prove.judge.diagnosis import diagnose

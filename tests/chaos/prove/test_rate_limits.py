@@ -9,9 +9,9 @@ import pytest
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, throttled
 from evenkeel.chaos.clients.probes import service_requests
 from evenkeel.chaos.clients.probes.merging import Merger, Witness
+from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, throttled
 from evenkeel.chaos.prove.run.execution import Executor, UnmeasuredError
 from tests.chaos.prove.applications import application, cell, service
 from tests.chaos.prove.trials import END, START, Failing, Rehearsal, fault, refused, requests, trial

@@ -8,11 +8,11 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes.service_requests import _history
 from evenkeel.chaos.history.cluster_history import Seen
 from evenkeel.chaos.history.pod_lives import PodLives
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.kube.objects.pod import Pod
 
 EACH_SECOND = Target(name="web", url="http://10.0.0.1/", interval_s=1, timeout_s=2)

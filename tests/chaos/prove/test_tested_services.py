@@ -11,8 +11,8 @@ from msgspec.structs import replace
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, Stage
 from evenkeel.base.result.services import Evidence, missing
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.clients.probes import served
+from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge import services
 from evenkeel.chaos.prove.judge.trial import Requests
 from evenkeel.chaos.prove.plan.model import Application, Clients, PlannedFault

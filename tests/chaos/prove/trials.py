@@ -14,14 +14,14 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Subject, Untested
-from evenkeel.chaos.checks.record import ExperimentRecord, Influence, Interference
 from evenkeel.chaos.checks.summary import Conclusion
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes.service_requests import HANG_S
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.history.pod_lives import PodLife
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.record import ExperimentRecord, Influence, Interference
+from evenkeel.chaos.history.sample import Content, ProbeOutcome, Sample
 from evenkeel.chaos.prove.judge import fault_history
 from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.chaos.prove.judge.trial import Requests, Trial

@@ -12,10 +12,10 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.model import Window
 from evenkeel.chaos.checks.early_eviction import allow_for
-from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.checks.judge import judge
-from evenkeel.chaos.experiment.conclusion import history_file
+from evenkeel.chaos.history import history_file
 from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.history import History
 from evenkeel.chaos.prove.run.eviction_wait import UNREACHABLE, EvictionWait
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Verdict
 from evenkeel.kube.objects.cluster import Node

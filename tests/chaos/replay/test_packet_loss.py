@@ -8,9 +8,9 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.checks.judge import judge
-from evenkeel.chaos.experiment.conclusion import history_file
+from evenkeel.chaos.history import history_file
+from evenkeel.chaos.history.history import History
 from evenkeel.chaos.result import FAIL, PASS, Result
 from tests.chaos.replay.record import FOLDER
 

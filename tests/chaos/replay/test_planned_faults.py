@@ -10,11 +10,11 @@ from msgspec.structs import replace
 from evenkeel.base import profile as profiles
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage
-from evenkeel.chaos.checks.history import History
 from evenkeel.chaos.clients.traffic import objectives
-from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.faults.replacements import REPLICAS_RESTORED_EVENT
-from evenkeel.chaos.prove.judge.fault_history import FaultHistory
+from evenkeel.chaos.history import history_file
+from evenkeel.chaos.history.history import History
+from evenkeel.chaos.prove.judge import fault_history
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Verdict
 from tests.chaos.prove.applications import application, service
 from tests.chaos.prove.trials import fault
@@ -37,8 +37,8 @@ def test_only_kinds_own_limit_for_a_replacement_allows_for_a_slow_start(
     limit_s = policy.budget(name, REPLICAS_RESTORED_EVENT) + users_change_s
     policy = replace(policy, budgets={name: {REPLICAS_RESTORED_EVENT: limit_s}})
     shop = application(service("web", start_s=70), owns_cluster=owns_cluster)
-    history = FaultHistory(application=shop, fault=fault(Scenario.NODE, "web"), blocks=[power_cut], trial=None)
-    shown, _ = history.judged(policy)
+    history = fault_history.of_fault(shop, fault(Scenario.NODE, "web"), blocks=[power_cut], trial=None)
+    shown, _ = fault_history.judged(history, policy)
     [check] = (check for check in shown.result().checks if check.name == REPLICAS_RESTORED_EVENT)
     assert check.budget_s == limit_s + added_s
 
@@ -50,7 +50,7 @@ def test_an_objective_counts_only_without_a_dependency_that_is_not_needed(power_
     verdicts = []
     for calls in ("web>db", "web~db"):
         shop = application(service("web"), service("db"), calls=calls)
-        history = FaultHistory(application=shop, fault=fault(Stage.SILENT, "web>db"), blocks=[block], trial=None)
-        shown, _ = history.judged(block.policy)
+        history = fault_history.of_fault(shop, fault(Stage.SILENT, "web>db"), blocks=[block], trial=None)
+        shown, _ = fault_history.judged(history, block.policy)
         verdicts.append(shown.result().verdict)
     assert verdicts == [PASS, verdict]

@@ -15,9 +15,9 @@ from evenkeel.base.result.model import Control, Run, State, Summary
 from evenkeel.base.result.plan import PlanResult, WeaknessKind
 from evenkeel.base.result.verdict import decide
 from evenkeel.chaos.clients.outages import Outage
-from evenkeel.chaos.experiment.conclusion import history_file
+from evenkeel.chaos.history import history_file
 from evenkeel.chaos.load import judge as load_judge
-from evenkeel.chaos.load.recording import CPU_WAIT
+from evenkeel.chaos.load.recording import CPU_WAIT, LoadRecording
 from evenkeel.chaos.prove.judge import advice, control_group
 from evenkeel.chaos.replay import replay
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Verdict
@@ -179,7 +179,7 @@ DAMAGE: dict[str, Callable[[bytes], bytes]] = {
     "nested too deeply": lambda _: gzip.compress(b"[" * 100_000),
     "of another fault": edited(b'"name":"pod-kill"', b'"name":"node-drain"'),
     "with an impossible clock": edited(b'"offset_s":', b'"offset_s":1e18,"was":'),
-    "of another version": edited(b"history/v1", b"history/v2"),
+    "of another version": edited(b"history/v1", b"history/v99"),
     "without the calls of a target": edited(b'"api-read":[', b'"other":['),
 }
 
@@ -226,9 +226,9 @@ def test_a_load_that_saturates_the_nodes_machine_blames_no_service(
     tmp_path: Path, cpu_wait: float, verdict: str
 ) -> None:
     [load] = unpack("autoscaling", tmp_path).loads
-    history = history_file.load(tmp_path / str(load.history), load_judge.LoadHistory)
-    history.recording.values[CPU_WAIT] = cpu_wait
+    history = history_file.load(tmp_path / str(load.history), LoadRecording)
+    history.section.values[CPU_WAIT] = cpu_wait
     assert load_judge.judge(history, history.policy).verdict == "pass"
-    for second in history.recording.tracks[0].seconds:
+    for second in history.section.tracks[0].seconds:
         second.failed += 1
     assert load_judge.judge(history, history.policy).verdict == verdict

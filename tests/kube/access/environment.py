@@ -11,9 +11,10 @@ from pathlib import Path
 from typing import Any
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.kube.client import Client
 from tests.adversarial.secrets.authority import Authority
 from tests.apiserver import ApiServer

@@ -13,9 +13,9 @@ import pytest
 import yaml
 
 from evenkeel.chaos.clients.prober import api
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.clients.prober.transport import Response
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.safety.kubeconfig_cache import KubeconfigCache
 from evenkeel.kube import kubeconfig
 from evenkeel.kube.client import Client, connect

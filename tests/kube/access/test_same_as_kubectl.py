@@ -17,8 +17,8 @@ from typing import Any
 import pytest
 import yaml
 
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.context.settings import from_environment
+from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.safety.kubeconfig_cache import KubeconfigCache
 from evenkeel.kube import kubeconfig, official_client, pod_stream
 from evenkeel.kube.client import Client, connect

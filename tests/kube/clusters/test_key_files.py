@@ -8,8 +8,9 @@ import sys
 import time
 from pathlib import Path
 
-from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.kube import key_files
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster

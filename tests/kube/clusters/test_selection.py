@@ -9,7 +9,7 @@ import pytest
 from evenkeel.base import profile
 from evenkeel.chaos.checks.recoveries import follows_rollback
 from evenkeel.chaos.faults.catalogue import all_faults
-from evenkeel.chaos.faults.observation import RecoveryStep
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.kube import clusters
 from evenkeel.kube.clusters.detection import select_profile
 

@@ -15,12 +15,13 @@ from benchmarks.predicted import evaluation, manifests, page, runner
 from benchmarks.predicted.evaluation import CellResult, MeasuredImpact, ScenarioRun
 from benchmarks.predicted.services import SERVICES, webhooks, with_callees
 from evenkeel.base.result.matrix import Cell, Dependency, Effect, Matrix, Row, Scenario, Strength, TargetImpact
-from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from tests.chaos.clients.prober.local_server import LocalServer
 from tests.lab.waiting import wait
 from tests.model.impact.clusters import estimate_matrix

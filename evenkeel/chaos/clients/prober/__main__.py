@@ -28,8 +28,8 @@ import uvloop
 
 from evenkeel.chaos.clients.prober import api
 from evenkeel.chaos.clients.prober.config import STOP_COMMAND, Config
-from evenkeel.chaos.clients.prober.sample import Writer
 from evenkeel.chaos.clients.prober.schedule import ProbeScheduler, prepare
+from evenkeel.chaos.history.sample import Writer
 from evenkeel.kube.connection.endpoint import Endpoint
 
 FLUSH_INTERVAL_S = 0.1

@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import msgspec
 
 from evenkeel.chaos.clients.prober import transport
-from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.kube.connection.endpoint import Endpoint, is_forwarded
 
 # The pool is large because a tunnel to a dead server blocks its thread until the timeout, and probes must not queue.

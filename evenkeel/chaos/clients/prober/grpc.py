@@ -14,8 +14,8 @@ from h2.connection import H2Connection
 from h2.exceptions import H2Error
 
 from evenkeel.chaos.clients.prober import http
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.transport import Address, Connection, ProtocolError, Response
+from evenkeel.chaos.history.probe_target import Target
 
 SERVING = b"\x00\x00\x00\x00\x02\x08\x01"  # not compressed, two bytes long: field 1 (status) is 1 (SERVING)
 MAX_SERVICE_NAME_BYTES = 127  # bytes; protobuf writes such a length as one byte

@@ -10,9 +10,9 @@ from urllib.parse import unquote, urlsplit
 
 import h11
 
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Content
 from evenkeel.chaos.clients.prober.transport import Address, Connection, ProtocolError, Response
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import Content
 
 USER_AGENT = "evenkeel-prober"
 MAX_HEADER_BYTES = 1 << 16  # bytes

@@ -16,7 +16,7 @@ import msgspec
 
 from evenkeel.base.confidentiality import private_files
 from evenkeel.chaos.clients.prober.config import STOP_COMMAND, Config
-from evenkeel.chaos.clients.prober.sample import ProbeRecording, SamplesError, read
+from evenkeel.chaos.history.sample import ProbeRecording, SamplesError, read
 from evenkeel.kube.connection.endpoint import Endpoint
 
 START_TIMEOUT_S = 20.0

@@ -14,8 +14,8 @@ from http import HTTPStatus
 
 from evenkeel.chaos.clients.backoff import Backoff
 from evenkeel.chaos.clients.prober import api, grpc, http, transport
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome, Sample
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import Content, ProbeOutcome, Sample
 from evenkeel.kube.connection.endpoint import Endpoint
 
 TIMER_TOLERANCE_S = 0.0005  # the loop's timers have a resolution of 1 ms, so waking this early counts as on time

@@ -13,8 +13,8 @@ from urllib.parse import quote, urlsplit
 import msgspec
 
 from evenkeel.base.confidentiality import redact
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import Content, ProbeOutcome
 from evenkeel.kube.connection.proxy import ProxyError
 from evenkeel.kube.tls import Tls
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.history.probe_target import Target
 
 
 def api_target(context: ExperimentContext, path: str, **fields: Any) -> Target:

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 import msgspec
 
 from evenkeel.base.timing import clock
-from evenkeel.chaos.clients.prober.sample import Sample
+from evenkeel.chaos.history.sample import Sample
 from evenkeel.chaos.history.writes import ApiWrites
 from evenkeel.chaos.safety import lease
 from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, NAMESPACE, RUN_LABEL

@@ -25,12 +25,12 @@ from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.clients.prober import inside
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import LogError
-from evenkeel.chaos.clients.prober.sample import ProbeRecording, by_target
 from evenkeel.chaos.clients.probes import mesh, network_policy, pod_manifest, routes
 from evenkeel.chaos.clients.probes.placements import RUN_ID_LABEL, Placement
 from evenkeel.chaos.clients.probes.pod_manifest import CONTAINER
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeRecording, by_target
 from evenkeel.chaos.safety import run_namespace
 from evenkeel.chaos.safety.preflight import allow
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action

@@ -9,7 +9,7 @@ from urllib.parse import quote, unquote
 
 import msgspec
 
-from evenkeel.chaos.clients.prober.config import Target
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.kube.objects.pod import PodTemplate, Probe
 
 CONVENTIONAL_PATHS = ("/healthz", "/livez", "/readyz", "/health")

@@ -9,8 +9,8 @@ from collections.abc import Sequence
 
 import msgspec
 
-from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, Target
 from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.history.probe_target import LONG_TIMEOUT, Target
 
 TIMEOUT_S = 10.0  # the longest that the in-cluster prober supports
 INTERVAL_S = 0.5

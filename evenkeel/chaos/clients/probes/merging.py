@@ -20,8 +20,8 @@ from evenkeel.chaos.clients.outages import (
     inconclusive_reason,
     merge_intervals,
 )
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, Sample
 
 MARGIN_S = 5.0  # how long before and after a sign of trouble a pod's failures may be its own
 # The pod with the most failures is chosen once for each period of this length. Choosing the worst result for each

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes.routes import NODE_PLACEHOLDER
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.kube.objects.pod import Container, Pod
 
 PROXY_NAMES = ("istio-proxy", "linkerd-proxy", "kuma-sidecar")

@@ -16,9 +16,9 @@ from urllib.parse import urlsplit
 import msgspec
 
 from evenkeel.base.wording import join_truncated
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import health
 from evenkeel.chaos.clients.probes.placements import LABELS, Placement
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.kube.objects.cluster import Namespace
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod, PodTemplate

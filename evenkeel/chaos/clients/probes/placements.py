@@ -10,10 +10,10 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile.fields import ProbePodSettings
 from evenkeel.chaos.clients.prober import inside
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import mesh
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.safety.preflight import allow, require_permissions
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.clusters.nodes.images import NodeWithImages

@@ -6,12 +6,12 @@ import secrets
 from collections.abc import Sequence
 from contextlib import ExitStack
 
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import placements, startup
 from evenkeel.chaos.clients.probes.client import Client, removals
 from evenkeel.chaos.clients.probes.placements import Placement
 from evenkeel.chaos.clients.probes.pod_manifest import SETTINGS_ADVICE, KeptOutError
 from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.safety.safety_session import SafetySession
 from evenkeel.kube.rest import RestError
 

@@ -12,11 +12,11 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import INTERVAL_S
 from evenkeel.chaos.clients.probes import health
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.kube.objects.networking import Service, ServicePort
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.kube.rest import Rest, resource_path

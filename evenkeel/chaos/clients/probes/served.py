@@ -8,9 +8,9 @@ from http import HTTPStatus
 from typing import Any, NamedTuple
 
 from evenkeel.base.result.services import Evidence, ServiceResult
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import RATE_ADVICE, Content, ProbeOutcome, Sample
 from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import RATE_ADVICE, Content, ProbeOutcome, Sample
 
 ROUTES = ("service", "headless")
 """The values of `inside` in the policy with which probe pods reach any Service."""

@@ -27,9 +27,8 @@ from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.prober import inside
-from evenkeel.chaos.clients.prober.config import ON_PORT, Config, Target
+from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome, ProbeRecording, Sample, conclusive, throttled
 from evenkeel.chaos.clients.probes import placements, routes, startup, user_probes
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.probe_pods import LIFETIME_S, ProbePods
@@ -38,6 +37,8 @@ from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call, CallHistory
+from evenkeel.chaos.history.probe_target import ON_PORT, Target
+from evenkeel.chaos.history.sample import Content, ProbeOutcome, ProbeRecording, Sample, conclusive, throttled
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.state import state_directory
 

@@ -9,12 +9,12 @@ from functools import cache
 from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import network_policy, placements, routes
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.placements import Placement
 from evenkeel.chaos.clients.probes.pod_manifest import KeptOutError
 from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.history.probe_target import Target
 
 logger = logging.getLogger("evenkeel.experiments")
 

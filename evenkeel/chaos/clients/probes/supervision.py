@@ -20,8 +20,6 @@ from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.clients.prober import inside
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import Writer
 from evenkeel.chaos.clients.probes import client, placements, startup
 from evenkeel.chaos.clients.probes.client import FINAL_LOG_READ_TIMEOUT_S, MAX_LAG_S, Client
 from evenkeel.chaos.clients.probes.merging import MARGIN_S, PERIOD_S, Merger, Witness
@@ -31,6 +29,8 @@ from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.cluster_history import NodeState
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import Writer
 from evenkeel.chaos.safety import lever, preflight, records, run_namespace, safety_session
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError

@@ -12,13 +12,13 @@ import msgspec
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile.fields import Probe, Profile, Secret
 from evenkeel.chaos.clients.prober import http, inside
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.schedule import prepare
 from evenkeel.chaos.clients.probes import health, placements, routes
 from evenkeel.chaos.clients.probes.api_server import api_target
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.kube.objects.networking import Service, ServicePort
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.kube.rest import RestError, resource_path

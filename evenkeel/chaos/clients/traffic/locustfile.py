@@ -22,8 +22,8 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.addresses import variables
 from evenkeel.chaos.clients.addresses.process import forwarder
 from evenkeel.chaos.clients.line_file import LineFile
-from evenkeel.chaos.clients.traffic.recording import LocustRecording
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.history.locust_recording import LocustRecording
 from evenkeel.chaos.safety.process import terminate_group
 
 SCRIPT = content.folder("loadtests") / "run_locustfile.py"

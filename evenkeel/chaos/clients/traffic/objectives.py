@@ -14,6 +14,7 @@ from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.history.metrics import Reading
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Verdict
 from evenkeel.chaos.safety import promql
 from evenkeel.kube.clusters.cluster import Cluster
@@ -50,18 +51,6 @@ class ObjectiveResult(msgspec.Struct, frozen=True):
         objective = self.objective
         bound = "at most" if objective.min is None else "at least"
         return f"{objective.name} ({bound} {objective.limit:g}): {self.description}"
-
-
-class Reading(msgspec.Struct, frozen=True):
-    """The result of an objective's range query, which has `step_count` steps.
-
-    If `problem` is not empty, the data is incomplete. The objective can then fail, but it can't pass.
-    """
-
-    series: Sequence[Series] = ()
-    step_count: int = 0
-    problem: str = ""
-    is_required: bool = True  # whether an unknown result of this objective affects the verdict of the fault
 
 
 class Objectives:

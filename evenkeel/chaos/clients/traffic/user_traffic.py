@@ -14,14 +14,14 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.locustfile import Locust, LocustfileError
-from evenkeel.chaos.clients.traffic.recording import (
+from evenkeel.chaos.history import path_gaps
+from evenkeel.chaos.history.calls import RESOLUTION_S, Call, CallHistory
+from evenkeel.chaos.history.locust_recording import (
     LocustRecording,
     LocustRun,
     Request,
     is_cpu_bound,
 )
-from evenkeel.chaos.history import path_gaps
-from evenkeel.chaos.history.calls import RESOLUTION_S, Call, CallHistory
 
 OTHER_NAMES = "(other requests)"  # as in loadtests/run_locustfile.py
 POLL_S = 0.2

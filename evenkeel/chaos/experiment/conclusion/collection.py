@@ -7,19 +7,8 @@ from msgspec.structs import replace
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import recoveries
-from evenkeel.chaos.checks.history import (
-    ClusterEvents,
-    EdgeEvents,
-    History,
-    ProbePod,
-    Probes,
-    client_keys,
-    judging_keys,
-)
-from evenkeel.chaos.checks.record import ExperimentRecord, Stop
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.outages import MAX_IGNORED_GAP_S
-from evenkeel.chaos.clients.prober.sample import ProbeRecording, SamplesError
 from evenkeel.chaos.experiment.conclusion import observations
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.experiment.measuring import services
@@ -28,7 +17,18 @@ from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps.preparation import needs_cluster
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
 from evenkeel.chaos.faults.observers import recovery_steps
+from evenkeel.chaos.history.history import (
+    ClusterEvents,
+    EdgeEvents,
+    History,
+    ProbePod,
+    Probes,
+    client_keys,
+    judging_keys,
+)
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.record import ExperimentRecord, Stop
+from evenkeel.chaos.history.sample import ProbeRecording, SamplesError
 from evenkeel.chaos.result import NOT_APPLICABLE, UNKNOWN, Check, Proof, Result
 
 

@@ -22,17 +22,16 @@ from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Row, Scenario
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.attribution import Causes, DisruptionKind, ObservedDisruption
-from evenkeel.chaos.checks.history import unapplied
 from evenkeel.chaos.checks.outage_limit import with_new_limits
 from evenkeel.chaos.checks.probe_results import evaluate_outage
-from evenkeel.chaos.checks.record import ExperimentRecord
 from evenkeel.chaos.checks.series import OutageSeries
 from evenkeel.chaos.checks.verdict import decide
 from evenkeel.chaos.clients.outages import Interval, Window, overlap
-from evenkeel.chaos.clients.prober import config
 from evenkeel.chaos.clients.traffic import objectives
+from evenkeel.chaos.history import probe_target
 from evenkeel.chaos.history.cluster_history import SETTLE_S
-from evenkeel.chaos.history.fault_times import WallClock
+from evenkeel.chaos.history.history import History, unapplied
+from evenkeel.chaos.history.record import ExperimentRecord
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Corroboration, Proof, Result, Target
 from evenkeel.model.impact.columns import SCENARIOS
 from evenkeel.model.impact.outage_limit import NO_LIMIT, OutageLimit, ServiceClass, ServiceNames, allowed_outage
@@ -54,7 +53,7 @@ class ObservedRequest:
     """
 
     row: Row
-    target: config.Target
+    target: probe_target.Target
     needs: frozenset[str] = frozenset()
     inside: bool = False  # True if probe pods send the request, and False if this machine does
     other_ports: tuple[int, ...] = ()  # the ports of the Service that the health check does not cover
@@ -62,33 +61,25 @@ class ObservedRequest:
     is_replicated: bool = False
 
 
-class Observation(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenkeel.observation/v1"):
-    """The history of a run with `--during`.
+class DuringSection(Struct, frozen=True, kw_only=True, tag_field="of", tag="during"):
+    """The section of `--during`. It has outages instead of calls, so that its size is bounded."""
 
-    `series` has the outages of each of the `subjects`, keyed by the name of the subject's target.
-    """
-
-    period: Interval
     subjects: Sequence[ObservedRequest]
-    series: Mapping[str, OutageSeries]
+    series: Mapping[str, OutageSeries]  # by the name of the request
     disruptions: Sequence[ObservedDisruption]
     rows: Mapping[str, Row]
-    policy: Profile
-    clock: WallClock
-    client_keys: Mapping[str, int] = {}
-    readings: Mapping[str, objectives.Reading] = {}  # by the query of an objective
-    checks: Sequence[Check] = ()
-    unprobed: Sequence[str] = ()
     continuous: bool = True  # False if the samples may have a gap that they don't show
 
-    def with_policy(self, policy: Profile) -> Observation:
-        """Return a copy with the limits of another policy."""
-        subjects = [
-            dataclasses.replace(subject, row=with_new_limits(subject.row, subject.names, self.policy, policy))
-            for subject in self.subjects
-        ]
-        doubts = [Check(name="policy", verdict=UNKNOWN, message=text) for text in unapplied(self.client_keys, policy)]
-        return replace(self, subjects=subjects, policy=policy, checks=[*self.checks, *doubts])
+
+def with_policy(history: History, policy: Profile) -> History:
+    """Return a copy with the limits of another policy."""
+    subjects = [
+        dataclasses.replace(subject, row=with_new_limits(subject.row, subject.names, history.policy, policy))
+        for subject in history.section.subjects
+    ]
+    doubts = [Check(name="policy", verdict=UNKNOWN, message=text) for text in unapplied(history.client_keys, policy)]
+    record = replace(history.record, checks=(*history.record.checks, *doubts))
+    return replace(history, policy=policy, record=record, section=replace(history.section, subjects=subjects))
 
 
 def period_of(disruption: ObservedDisruption) -> Interval:
@@ -96,11 +87,12 @@ def period_of(disruption: ObservedDisruption) -> Interval:
     return Interval(disruption.start - disruption.lead_s - 1.0, disruption.end + SETTLE_S)
 
 
-def results(observation: Observation) -> list[Result]:
+def results(history: History) -> list[Result]:
     """Return one result for each disruption that concerns an observed service, sorted by start time.
 
     Disruptions that caused an outage together share one result. The last result is `REMAINDER`.
     """
+    observation: DuringSection = history.section
     # The outages of each target, grouped by the disruptions that caused them. The empty group means "no known cause".
     groups: dict[Group, dict[str, list[Window]]] = defaultdict(dict)
     for subject in observation.subjects:
@@ -113,13 +105,14 @@ def results(observation: Observation) -> list[Result]:
                 groups[disruption,][name] = []
         for window in observation.series[name].windows:
             groups[causes.of(window)].setdefault(name, []).append(window)
-    remainder = _remainder(observation, groups.pop(()))
-    judged = (_disruption(observation, group, windows) for group, windows in groups.items())
+    remainder = _remainder(history, groups.pop(()))
+    judged = (_disruption(history, group, windows) for group, windows in groups.items())
     worst = heapq.nlargest(MAX_EXPERIMENTS, (result for result in judged if result.targets), key=_severity)
     if len(worst) == MAX_EXPERIMENTS:
         message = f"only the worst {MAX_EXPERIMENTS} of {len(groups)} disruptions are listed"
         remainder.checks.append(Check(name="listed", verdict=UNKNOWN, message=message, affects_verdict=False))
-    return [*sorted(worst, key=lambda result: result.injected or ""), remainder]
+    ordered = [*sorted(worst, key=lambda result: result.injected or ""), remainder]
+    return [replace(result, history=history.experiment.history) for result in ordered]
 
 
 def _severity(result: Result) -> tuple[bool, bool, float]:
@@ -127,13 +120,14 @@ def _severity(result: Result) -> tuple[bool, bool, float]:
     return result.verdict is FAIL, result.verdict is UNKNOWN, max(target.affected_s for target in result.targets)
 
 
-def _disruption(observation: Observation, group: Group, windows: Mapping[str, Sequence[Window]]) -> Result:
+def _disruption(history: History, group: Group, windows: Mapping[str, Sequence[Window]]) -> Result:
     """Return the judged result for one disruption, or for a `group` of disruptions that caused outages together.
 
     `windows` has the outages that the group caused, by the name of the probe. Each of these probes is judged against
     its service's limit for the matching scenario of the failure matrix, such as a drain. The result's `hit` lists only
     the services for which the disruption counts as a complete test of that scenario.
     """
+    observation: DuringSection = history.section
     first = group[0]
     if len(group) == 1:
         scenarios = first.kind.scenarios
@@ -143,7 +137,7 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
     else:
         scenarios = []
     # The result covers the disruptions and their outages, but nothing from before the observation began.
-    observed = observation.period
+    observed = Interval(history.times.started, history.times.ended)
     spans = [*map(period_of, group), *(window for outages in windows.values() for window in outages)]
     period = Interval(max(observed.start, min(span.start for span in spans)), max(span.end for span in spans))
     start = max(observed.start, min(disruption.start for disruption in group))
@@ -165,10 +159,8 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
             if not own_outages:
                 continue
         is_hit = any(loss.service == subject.row.name for loss in first.losses)
-        limit = observed_limit(
-            observation.policy, subject.row, scenarios, is_replicated=is_hit and subject.is_replicated
-        )
-        targets.append(_target(observation, subject, own_outages, period, start, limit))
+        limit = observed_limit(history.policy, subject.row, scenarios, is_replicated=is_hit and subject.is_replicated)
+        targets.append(_target(history, subject, own_outages, period, start, limit))
     tested_rows = [observation.rows[name] for name in sorted(tested) if name in observation.rows]
     tested_workloads = tested_rows[0].workloads if tested_rows else ()  # a rollout names the first of them
     pods = list(dict.fromkeys(loss.pod for disruption in group for loss in disruption.losses))
@@ -186,22 +178,22 @@ def _disruption(observation: Observation, group: Group, windows: Mapping[str, Se
         proof=Proof(
             what="pods that went out of service", before="", after=join_truncated(pods, 8) or "none", proven=True
         ),
-        started=observation.clock.format_timestamp(period.start),
-        injected=observation.clock.format_timestamp(start),
-        finished=observation.clock.format_timestamp(min(period.end, observed.end)),
+        started=history.clock.format_timestamp(period.start),
+        injected=history.clock.format_timestamp(start),
+        finished=history.clock.format_timestamp(min(period.end, observed.end)),
         targets=targets,
     )
     return _judged(result)
 
 
-def _remainder(observation: Observation, windows: Mapping[str, Sequence[Window]]) -> Result:
+def _remainder(history: History, windows: Mapping[str, Sequence[Window]]) -> Result:
     """Return the result with the outages that have no known cause, and with the checks of the whole observation."""
-    period = observation.period
+    period = Interval(history.times.started, history.times.ended)
     targets = []
-    for subject in observation.subjects:
-        limit = observed_limit(observation.policy, subject.row, ())
+    for subject in history.section.subjects:
+        limit = observed_limit(history.policy, subject.row, ())
         unexplained = windows[subject.target.name]
-        target = _target(observation, subject, unexplained, period, period.start, limit, whole=True)
+        target = _target(history, subject, unexplained, period, period.start, limit, whole=True)
         samples = POD_SAMPLES_FILE if subject.inside else SAMPLES_FILE
         # Keep the timeline only for a request that has such an outage.
         targets.append(replace(target, samples=samples, timeline=target.timeline if unexplained else []))
@@ -210,12 +202,12 @@ def _remainder(observation: Observation, windows: Mapping[str, Sequence[Window]]
         title="The observation, apart from its disruptions",
         observed=[],
         verdict=UNKNOWN,
-        started=observation.clock.format_timestamp(period.start),
-        injected=observation.clock.format_timestamp(period.start),
-        finished=observation.clock.format_timestamp(period.end),
+        started=history.clock.format_timestamp(period.start),
+        injected=history.clock.format_timestamp(period.start),
+        finished=history.clock.format_timestamp(period.end),
         targets=targets,
-        unprobed=list(observation.unprobed),
-        checks=[*observation.checks, *objectives.checks(observation.policy.objectives, observation.readings)],
+        unprobed=list(history.experiment.unprobed),
+        checks=[*history.record.checks, *objectives.checks(history.policy.objectives, history.objectives)],
         corroboration=Corroboration(
             reason="Evenkeel injected no fault; Prometheus judges only the policy's objectives"
         ),
@@ -230,7 +222,7 @@ def _other_windows(series: OutageSeries, own: Sequence[Window]) -> list[Window]:
 
 
 def _target(
-    observation: Observation,
+    history: History,
     subject: ObservedRequest,
     windows: Sequence[Window],
     period: Interval,
@@ -244,19 +236,19 @@ def _target(
     The result's timeline counts from the time `zero`. `whole` says that the period is the entire observation. If data
     of the period had to be dropped, a result that would not fail becomes unknown.
     """
-    series = observation.series[subject.target.name]
+    series: OutageSeries = history.section.series[subject.target.name]
     buckets = series.timeline(period, zero, _other_windows(series, windows))
     requests = series.requests if whole else sum(bucket.ok + bucket.failed for bucket in buckets)
     target = evaluate_outage(
         subject.target,
         series.outage(windows, period, requests),
         limit,
-        observation.clock.format_timestamp,
+        history.clock.format_timestamp,
         stops=limit.seconds is None,
         cut_short=bool(windows) and series.still_failing and windows[-1] is series.windows[-1],
     )
     target = replace(target, timeline=buckets)
-    lacks_timeline = not whole and min(period.end, observation.period.end) > series.timeline_until
+    lacks_timeline = not whole and min(period.end, history.times.ended) > series.timeline_until
     if not lacks_timeline and not series.dropped:
         return target
     target = replace(target, cut_short=target.cut_short or (lacks_timeline and bool(windows)))

@@ -14,7 +14,12 @@ from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.outages import Interval, last_healthy_interval
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import (
+from evenkeel.chaos.clients.probes import network_policy
+from evenkeel.chaos.clients.probes.client import Client
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.history.fault_times import WallClock
+from evenkeel.chaos.history.sample import (
     ERRORS,
     RATE_ADVICE,
     ProbeOutcome,
@@ -23,11 +28,6 @@ from evenkeel.chaos.clients.prober.sample import (
     conclusive,
     throttled,
 )
-from evenkeel.chaos.clients.probes import network_policy
-from evenkeel.chaos.clients.probes.client import Client
-from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
-from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.kube.rest import RestError
 
 TIMEOUT_S = 40.0  # the longest wait for a baseline

@@ -11,8 +11,6 @@ import logging
 from evenkeel.base import progress
 from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.prober import inside
-from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT, TIMEOUT_S, Target
-from evenkeel.chaos.clients.prober.sample import ProbeRecording
 from evenkeel.chaos.clients.probes import (
     long_timeouts,
     placements,
@@ -27,6 +25,8 @@ from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.probe_target import LONG_TIMEOUT, TIMEOUT_S, Target
+from evenkeel.chaos.history.sample import ProbeRecording
 from evenkeel.kube.clusters.cluster import Capability, ClusterError
 from evenkeel.kube.rest import RestError
 

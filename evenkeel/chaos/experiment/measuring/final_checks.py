@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import acknowledged_writes, coupled_restarts
-from evenkeel.chaos.clients.prober.sample import SamplesError
 from evenkeel.chaos.clients.probes import api_writes
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import clients
@@ -13,6 +12,7 @@ from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault_checks import AfterRollback, Eventually, NoOtherRestarts, by_type
 from evenkeel.chaos.history.observer import STATIC_PODS
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.sample import SamplesError
 from evenkeel.chaos.result import UNKNOWN, Check, checked
 from evenkeel.kube.clusters.cluster import ClusterError
 

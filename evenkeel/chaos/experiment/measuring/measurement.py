@@ -7,18 +7,19 @@ from collections.abc import Mapping
 import msgspec
 
 from evenkeel.chaos.checks.audit_detection import ControlBaseline
-from evenkeel.chaos.checks.outage_limit import ClientLimits
 from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.probe_pods import ProbePods
 from evenkeel.chaos.clients.probes.service_requests import Choice
 from evenkeel.chaos.clients.probes.user_probes import ProfileProbes
-from evenkeel.chaos.clients.traffic.objectives import Objectives, Reading
+from evenkeel.chaos.clients.traffic.objectives import Objectives
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context.edges import EdgeObservation
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
+from evenkeel.chaos.history.client_limits import ClientLimits
+from evenkeel.chaos.history.leases import Leadership as Raft
+from evenkeel.chaos.history.metrics import Reading
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.writes import ApiWrites
 from evenkeel.kube.clusters.pressure import CpuUsage

@@ -12,12 +12,12 @@ from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.checks.ongoing_outages import LimitedCalls
 from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD
-from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
-from evenkeel.chaos.clients.prober.sample import ProbeRecording, Sample, SamplesError, conclusive
 from evenkeel.chaos.experiment.measuring import clients
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps.recovery import Clients
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.probe_target import OBSERVED_ONLY_KINDS
+from evenkeel.chaos.history.sample import ProbeRecording, Sample, SamplesError, conclusive
 
 logger = logging.getLogger("evenkeel.experiments")
 

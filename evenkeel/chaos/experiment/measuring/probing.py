@@ -12,7 +12,7 @@ from evenkeel.base.timing import clock
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.data.system import DataError
 from evenkeel.chaos.clients.data.workload import DataWorkload
-from evenkeel.chaos.clients.prober.config import REFERENCE, Config, Target
+from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober, ProberError
 from evenkeel.chaos.clients.probes import long_timeouts, user_probes
 from evenkeel.chaos.clients.probes.api_server import api_target
@@ -24,6 +24,7 @@ from evenkeel.chaos.faults.etcd import etcd
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
 from evenkeel.chaos.faults.observers import probe_targets, write_url
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.probe_target import REFERENCE, Target
 from evenkeel.chaos.safety.rollback import rollback
 from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, RUN_LABEL, remove_writes
 from evenkeel.kube.clusters.cluster import ClusterError

@@ -8,8 +8,6 @@ from contextlib import suppress
 from msgspec.structs import replace
 
 from evenkeel.base.result.services import Evidence, ServiceResult
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import SamplesError, conclusive
 from evenkeel.chaos.clients.probes import routes, served
 from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.clients.traffic import locustfile
@@ -21,6 +19,8 @@ from evenkeel.chaos.experiment.steps.preparation import NotStartedError
 from evenkeel.chaos.faults.observers import probe_targets
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import SamplesError, conclusive
 from evenkeel.kube.clusters.cluster import ClusterError
 
 

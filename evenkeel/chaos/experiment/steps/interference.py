@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 
 from evenkeel.base.timing import clock
-from evenkeel.chaos.checks.record import Influence, Interference
 from evenkeel.chaos.clients.probes import routes
 from evenkeel.chaos.clients.probes.placements import RUN_ID_LABEL
 from evenkeel.chaos.context import application
@@ -20,6 +19,7 @@ from evenkeel.chaos.faults.pods import revisions
 from evenkeel.chaos.faults.pods.rolling_update import ROLLBACK_TARGET
 from evenkeel.chaos.history.outside_changes import SPEC, Field, Manifest, OutsideChange, Scaling
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.record import Influence, Interference
 from evenkeel.chaos.safety.blast_radius import read_pods
 from evenkeel.kube.admission import EXCEEDED_QUOTA
 from evenkeel.kube.clusters.cluster import ClusterError

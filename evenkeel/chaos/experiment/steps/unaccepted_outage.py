@@ -7,9 +7,9 @@ from collections.abc import Callable, Iterable
 
 from evenkeel.base.profile import matches_any_glob
 from evenkeel.chaos.checks.ongoing_outages import LimitedCalls, describe_total
-from evenkeel.chaos.clients.prober.sample import SamplesError
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.history.poll_history import NEVER
+from evenkeel.chaos.history.sample import SamplesError
 from evenkeel.chaos.safety.monitor import StopCondition
 
 logger = logging.getLogger("evenkeel.experiments")

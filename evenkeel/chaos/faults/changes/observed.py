@@ -8,12 +8,13 @@ from evenkeel.chaos.context.application import Application, any_owns, api_path
 from evenkeel.chaos.context.experiment_context import ExperimentContext, is_rolling_out
 from evenkeel.chaos.faults.changes.edit import Manifest
 from evenkeel.chaos.faults.fault import BlockEnd, Evidence, Fault, Timing, UnprovenError
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Steps, Until
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.cluster_history import ClusterHistory
 from evenkeel.chaos.history.follower import MAX_SETTLING_S, Follower
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, allow
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.field_managers import AUTOSCALERS

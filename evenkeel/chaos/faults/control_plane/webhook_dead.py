@@ -10,7 +10,6 @@ import secrets
 import msgspec
 
 from evenkeel.chaos.clients import helper_pods
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes.api_server import api_target
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.control_plane import helper_webhook
@@ -21,6 +20,7 @@ from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.faults.observers import Probe
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 

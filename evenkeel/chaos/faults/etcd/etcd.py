@@ -14,6 +14,7 @@ import msgspec
 from evenkeel.audit.system.etcd import Member
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence
+from evenkeel.chaos.history.leases import Leadership
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.kube import pod_stream
 from evenkeel.kube.clusters.cluster import ClusterError
@@ -67,14 +68,6 @@ class _Endpoint(msgspec.Struct):
 
 class _Members(msgspec.Struct):
     members: list[Member] = []
-
-
-class Leadership(msgspec.Struct, frozen=True):
-    """The leader of etcd and the Raft term, as one member reports them."""
-
-    leader: str
-    """The leader's member name, which is its node's name in kubeadm clusters. `ABSENT_EVIDENCE` if there is none."""
-    term: int
 
 
 class EtcdUnavailableError(ClusterError):

@@ -16,15 +16,10 @@ from evenkeel.audit.system.etcd import Member
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.etcd import etcd
-from evenkeel.chaos.faults.etcd.etcd import (
-    ABSENT_EVIDENCE,
-    ETCDCTL_COMMAND,
-    EtcdUnavailableError,
-    Leadership,
-    MemberStatus,
-)
+from evenkeel.chaos.faults.etcd.etcd import ABSENT_EVIDENCE, ETCDCTL_COMMAND, EtcdUnavailableError, MemberStatus
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.history.leases import Leadership
 from evenkeel.chaos.history.observer import Poller
 from evenkeel.chaos.safety.preflight import Refusal, require_etcd_quorum
 from evenkeel.kube.clusters.cluster import CONTROL_PLANE, Cluster, ClusterError, Unsupported

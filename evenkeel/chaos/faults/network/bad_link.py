@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import partial
 
-from evenkeel.chaos.clients.prober.config import OBSERVED_ONLY_KINDS
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures
 from evenkeel.chaos.faults.disruption import FaultDisruption
@@ -19,6 +18,7 @@ from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.latency import latency_quantiles
+from evenkeel.chaos.history.probe_target import OBSERVED_ONLY_KINDS
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.blast_radius import Effect
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action

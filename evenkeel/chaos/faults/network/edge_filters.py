@@ -14,7 +14,6 @@ from contextlib import ExitStack
 from functools import partial
 
 from evenkeel.base.result.dependency_outcomes import Impairment
-from evenkeel.chaos.clients.prober.config import LONG_TIMEOUT
 from evenkeel.chaos.context.edges import EDGE_FORMAT, Address, ResolvedEdge
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import FaultDisruption
@@ -24,6 +23,7 @@ from evenkeel.chaos.faults.network.edge_escapes import EdgeEscapes
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.history.probe_target import LONG_TIMEOUT
 from evenkeel.chaos.safety.blast_radius import Effect, Footprint
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action

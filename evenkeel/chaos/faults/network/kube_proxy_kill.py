@@ -5,13 +5,13 @@ A pod on that worker is probed throughout, because external clients would just b
 
 from __future__ import annotations
 
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, pod_deletion, pod_dns
 from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observers import Probe
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.kube.clusters.cluster import ClusterError
 

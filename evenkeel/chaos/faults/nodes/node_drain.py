@@ -11,12 +11,13 @@ from evenkeel.chaos.faults import node_failures, replacements
 from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.nodes.eviction import cordon, evict_all, evict_once, evictable, uncordon
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import Poller
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import Permission, Refusal
 from evenkeel.chaos.safety.rollback import Rollback, rollback

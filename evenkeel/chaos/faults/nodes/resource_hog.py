@@ -21,10 +21,11 @@ from evenkeel.chaos.faults.disruption import FaultDisruption, with_effect
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.nodes import inodes, neighbours
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.blast_radius import Effect
 from evenkeel.chaos.safety.preflight import Permission

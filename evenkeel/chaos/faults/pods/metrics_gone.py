@@ -19,12 +19,13 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import During
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pod_deletion import SYSTEM_NAMESPACE
 from evenkeel.chaos.faults.pods import autoscaled
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import Permission

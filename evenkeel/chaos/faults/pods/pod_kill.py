@@ -9,13 +9,14 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext, targete
 from evenkeel.chaos.faults import pod_deletion, replacements
 from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import app_pods
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import Poller, pod_states
 from evenkeel.chaos.history.outside_changes import Scaling
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 
 KILL_TARGET = "kill"
 

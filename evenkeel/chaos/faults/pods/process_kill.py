@@ -11,13 +11,14 @@ from evenkeel.chaos.context.aim import NamedPod, NamedWorkloads
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults import restarts
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Poll, Steps, Until
 from evenkeel.chaos.faults.pods import app_pods, unresponsive
 from evenkeel.chaos.faults.pods.container_kill import default_container
 from evenkeel.chaos.faults.pods.pod_kill import other_pods_poller
 from evenkeel.chaos.faults.pods.process_signal import ENDED, HitContainer
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.nodes import signals
 from evenkeel.kube.clusters.nodes.signals import Process, Signal

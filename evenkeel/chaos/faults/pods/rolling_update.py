@@ -24,7 +24,7 @@ from evenkeel.chaos.faults import pod_deletion
 from evenkeel.chaos.faults.disruption import FaultDisruption, rollout_effect
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import During
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.pods import app_pods, canary, controller_revisions, revisions, templates
 from evenkeel.chaos.faults.pods.revisions import RolloutState
@@ -32,6 +32,7 @@ from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import ENDPOINTS
 from evenkeel.chaos.history.outside_changes import Scaling
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow

@@ -15,11 +15,12 @@ from evenkeel.chaos.context.application import STATEFUL_SET
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence, Fault, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AfterRollback, During
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Poll, Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import PODS, Poller
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow

@@ -15,17 +15,18 @@ import msgspec
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.data import catalogue as clients
 from evenkeel.chaos.clients.data.system import DataError
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.context import labelled_system
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.labelled_system import LabelledSystem, NoLeaderError
 from evenkeel.chaos.faults import pod_deletion, replacements
 from evenkeel.chaos.faults.fault import Evidence, Timing
 from evenkeel.chaos.faults.fault_checks import Eventually
-from evenkeel.chaos.faults.observation import Observation, RecoveryStep
+from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Poll, Probe, Write
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import Change, Poller, pod_poller
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow, budget_violations, read_budgets
 from evenkeel.kube.clusters import leader_based_systems

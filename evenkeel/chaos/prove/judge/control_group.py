@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from evenkeel.base.result.plan import Invariant, Weakness, WeaknessKind
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.starvation import MAX_CPU_WAIT
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
+from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge.scene import summary
 from evenkeel.chaos.prove.judge.trial import Requests, Sighting, Trial, outcome
 from evenkeel.chaos.prove.plan.model import Application

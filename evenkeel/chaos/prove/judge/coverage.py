@@ -16,10 +16,10 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Invariant, Omission, Stage, Subject, Untested
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.chaos.clients.outages import THROTTLED_REASON, compute_outage
-from evenkeel.chaos.clients.prober.sample import RATE_ADVICE
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.chaos.history.sample import RATE_ADVICE
 from evenkeel.chaos.prove.judge import control_group, needs
 from evenkeel.chaos.prove.judge.scene import Scene, journeys_through, own_clients
 from evenkeel.chaos.prove.judge.trial import Requests, Trial

@@ -1,7 +1,4 @@
-"""The history of one fault of a plan. The live run and a replay both give it to `Findings`, which reads no cluster.
-
-A block is one injection with its rollback. The `trial` is what the run's clients recorded around the fault.
-"""
+"""Adds what a plan knows about one of its faults to the history of the outermost block, and judges that."""
 
 from __future__ import annotations
 
@@ -17,7 +14,6 @@ from evenkeel.base.profile import Profile, on_kind
 from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.model import RECOVERY_CHECK
-from evenkeel.chaos.checks.history import History, SavedCalls
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.outage_limit import with_new_limits
 from evenkeel.chaos.checks.summary import Conclusion
@@ -27,122 +23,120 @@ from evenkeel.chaos.faults.replacements import REPLICAS_RESTORED_EVENT
 from evenkeel.chaos.faults.restarts import RESTART_OBJECTIVE
 from evenkeel.chaos.history.calls import CallHistory
 from evenkeel.chaos.history.fault_times import WallClock
+from evenkeel.chaos.history.history import History, SavedCalls
 from evenkeel.chaos.prove.judge import coverage
 from evenkeel.chaos.prove.judge.limits import journey_limit_s
 from evenkeel.chaos.prove.judge.trial import Sighting, Trial
 from evenkeel.chaos.prove.plan import durations
 from evenkeel.chaos.prove.plan.durations import CLIENT_STEADY_S
 from evenkeel.chaos.prove.plan.model import Application, PlannedFault
-from evenkeel.chaos.result import Check, Result, Target, Verdict
+from evenkeel.chaos.result import Check, Target, Verdict
 
 CALLER_KIND = "caller"
 """The kind of the requests during the restart of a container. Unlike `app`, it measures no cell of the matrix."""
 
 
-class SavedTrial(Struct, frozen=True):
-    """A `Trial` in a form that can be read back."""
+class PlanSection(Struct, frozen=True, kw_only=True, tag_field="of", tag="prove"):
+    """The section of `prove`. The calls of the trial's requests are the last of the history's `clients`."""
 
-    without_calls: Trial
-    calls: Sequence[SavedCalls]  # one entry for each item of `without_calls.requests`
+    application: Application  # as it was right before the fault
+    fault: PlannedFault
+    inner: Sequence[History] = ()  # the blocks within the outermost
+    trial: Trial | None = None  # None if the fault did not run to its end
+    notes: Sequence[Check] = ()
+    late: Sequence[Sighting] = ()  # the damage of earlier faults that showed after this one
 
-    @classmethod
-    def of(cls, trial: Trial) -> SavedTrial:
-        """Return the trial without the headers and bodies of its requests."""
+
+def of_fault(
+    application: Application,
+    fault: PlannedFault,
+    blocks: Sequence[History],
+    trial: Trial | None,
+    notes: Sequence[Check] = (),
+) -> History:
+    """Return one history for `blocks`, the outermost first, without the headers and bodies of the trial's requests."""
+    outermost, *inner = blocks
+    calls = [SavedCalls.of(sent.history) for sent in trial.requests] if trial else []
+    if trial:
         requests = [
             dataclasses.replace(sent, history=CallHistory.of(()), target=sent.target and sent.target.public)
             for sent in trial.requests
         ]
-        calls = [SavedCalls.of(sent.history) for sent in trial.requests]
-        return cls(dataclasses.replace(trial, requests=requests), calls)
-
-    def restored(self) -> Trial:
-        """Return the trial with its calls."""
-        pairs = zip(self.without_calls.requests, self.calls, strict=True)
-        requests = [dataclasses.replace(sent, history=calls.history) for sent, calls in pairs]
-        return dataclasses.replace(self.without_calls, requests=requests)
+        trial = dataclasses.replace(trial, requests=requests)
+    section = PlanSection(application=application, fault=fault, inner=inner, trial=trial, notes=notes)
+    return structs.replace(outermost, clients=[*outermost.clients, *calls], section=section)
 
 
-class FaultHistory(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenkeel.planned-fault/v1"):
-    """The blocks of a planned fault, and what the plan's clients have seen of it."""
+def _split(history: History) -> tuple[History, Trial | None]:
+    """Return the outermost block, and the trial with its calls."""
+    trial: Trial | None = history.section.trial
+    if trial is None:
+        return history, None
+    own = len(history.clients) - len(trial.requests)
+    pairs = zip(trial.requests, history.clients[own:], strict=True)
+    requests = [dataclasses.replace(sent, history=calls.history) for sent, calls in pairs]
+    return structs.replace(history, clients=history.clients[:own]), dataclasses.replace(trial, requests=requests)
 
-    application: Application  # as it was right before the fault
-    fault: PlannedFault
-    blocks: Sequence[History]  # the outermost first
-    trial: SavedTrial | None  # None if the fault did not run to its end
-    notes: Sequence[Check] = ()
-    late: Sequence[Sighting] = ()  # the damage of earlier faults that showed after this one
 
-    @property
-    def experiment(self) -> Result:
-        """The names, the proof and the timestamps of the fault."""
-        return self.blocks[0].experiment
+def with_policy(history: History, policy: Profile, today: date) -> History:
+    """Return a copy whose application has the limits and waivers of another policy. Raises `ProfileError`."""
+    application: Application = history.section.application
+    services = {
+        name: dataclasses.replace(service, row=with_new_limits(service.row, service.names, history.policy, policy))
+        for name, service in application.services.items()
+    }
+    acceptance = Acceptance.of(policy, today, application.acceptance.environment)
+    application = dataclasses.replace(application, services=services, acceptance=acceptance)
+    return structs.replace(history, section=structs.replace(history.section, application=application))
 
-    @property
-    def policy(self) -> Profile:
-        """The policy of the run, as far as checks read it."""
-        return self.blocks[0].policy
 
-    def with_policy(self, policy: Profile, today: date) -> FaultHistory:
-        """Return a copy whose application has the limits and waivers of another policy. Raises `ProfileError`."""
-        application = self.application
-        services = {
-            name: dataclasses.replace(service, row=with_new_limits(service.row, service.names, self.policy, policy))
-            for name, service in application.services.items()
-        }
-        acceptance = Acceptance.of(policy, today, application.acceptance.environment)
-        application = dataclasses.replace(application, services=services, acceptance=acceptance)
-        return structs.replace(self, application=application)
+def judged(history: History, policy: Profile) -> tuple[Conclusion, Trial | None]:
+    """Return one conclusion for all blocks of the fault, and the trial if there is one.
 
-    def judged(self, policy: Profile) -> tuple[Conclusion, Trial | None]:
-        """Judge the fault by `policy`. Return one conclusion for all of its blocks, and the trial if there is one.
+    Some checks are only shown and don't affect the verdict, because this kind of fault is expected to fail them or a
+    weakness already reports the failure.
+    """
+    section: PlanSection = history.section
+    application, fault = section.application, section.fault
+    outermost, trial = _split(history)
+    block_sent_probes = outermost.probes.since < inf
+    client_results = [] if trial is None else targets(application, trial, outermost.clock)
+    if block_sent_probes and outermost.applications:
+        # The block's probes of the application replace the run's probes, but not the user's own traffic.
+        client_results = [target for target in client_results if target.kind == TRAFFIC_KIND]
+    conclusion = judge(outermost, _with_time_to_start(history, policy), client_results)
+    only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(application, trial) else set()
+    if fault.procedure.restarts_container and not fault.procedure.is_about_callers:
+        only_shown.add(RESTART_OBJECTIVE)  # earlier faults may have raised the kubelet's back-off
+    calls = [application.call(subject) for subject in fault.subjects if subject.dependency]
+    if fault.procedure.takes_away or not all(call.soft for call in calls):
+        only_shown.add(objectives.CHECK_NAME)  # no service can meet them without a dependency that it needs
+    checks = tuple(_without_limit(check) if check.name in only_shown else check for check in conclusion.record.checks)
+    described = [block.experiment for block in (outermost, *section.inner)]
+    measured = structs.replace(
+        conclusion.measured,
+        target="; ".join(block.target for block in described),
+        blast_radius=list(dict.fromkeys(service for block in described for service in block.blast_radius)),
+    )
+    record = structs.replace(conclusion.record, checks=checks, inner=tuple(block.record for block in section.inner))
+    trial = trial and dataclasses.replace(trial, cpu_wait=max(trial.cpu_wait, measured.cpu_wait))
+    return Conclusion(measured, record, tuple(section.notes)), trial
 
-        A block is one injection with its rollback, and the trial is what the run's clients recorded around the fault.
-        The outermost block is judged together with those requests, and the records of the inner blocks are attached to
-        it.
 
-        Some checks are only shown and don't affect the verdict, because this kind of fault is expected to fail them or
-        a weakness already reports the failure.
-        """
-        outermost, *inner = self.blocks
-        trial = None if self.trial is None else self.trial.restored()
-        block_sent_probes = outermost.probes.since < inf
-        client_results = [] if trial is None else targets(self.application, trial, outermost.clock)
-        if block_sent_probes and outermost.applications:
-            # The block's probes of the application replace the run's probes, but not the user's own traffic.
-            client_results = [target for target in client_results if target.kind == TRAFFIC_KIND]
-        conclusion = judge(outermost, self._with_time_to_start(policy), client_results)
-        only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(self.application, trial) else set()
-        if self.fault.procedure.restarts_container and not self.fault.procedure.is_about_callers:
-            only_shown.add(RESTART_OBJECTIVE)  # earlier faults may have raised the kubelet's back-off
-        calls = [self.application.call(subject) for subject in self.fault.subjects if subject.dependency]
-        if self.fault.procedure.takes_away or not all(call.soft for call in calls):
-            only_shown.add(objectives.CHECK_NAME)  # no service can meet them without a dependency that it needs
-        checks = tuple(
-            _without_limit(check) if check.name in only_shown else check for check in conclusion.record.checks
-        )
-        described = [block.experiment for block in self.blocks]
-        measured = structs.replace(
-            conclusion.measured,
-            target="; ".join(block.target for block in described),
-            blast_radius=list(dict.fromkeys(service for block in described for service in block.blast_radius)),
-        )
-        record = structs.replace(conclusion.record, checks=checks, inner=tuple(block.record for block in inner))
-        trial = trial and dataclasses.replace(trial, cpu_wait=max(trial.cpu_wait, measured.cpu_wait))
-        return Conclusion(measured, record, tuple(self.notes)), trial
+def _with_time_to_start(history: History, policy: Profile) -> Profile:
+    """Return the policy with the application's start time added to the limit for replacing a pod.
 
-    def _with_time_to_start(self, policy: Profile) -> Profile:
-        """Return the policy with the application's start time added to the limit for replacing a pod.
-
-        The limit in the kind profile only covers the time that Kubernetes itself needs. The policy is unchanged if the
-        user has set another limit, or if the run did not create the cluster.
-        """
-        fault, step = self.experiment.fault, REPLICAS_RESTORED_EVENT
-        limit_s = policy.budget(fault, step)
-        if not self.application.owns_cluster or limit_s != profiles.load(on_kind.KIND).budget(fault, step):
-            return policy
-        limit_s += durations.slowest_start_s(self.application, self.application.affected(self.fault))
-        of_fault = {**policy.budgets.get(fault, {}), step: limit_s}
-        return structs.replace(policy, budgets={**policy.budgets, fault: of_fault})
+    The limit in the kind profile only covers the time that Kubernetes itself needs. The policy is unchanged if the
+    user has set another limit, or if the run did not create the cluster.
+    """
+    application = history.section.application
+    fault, step = history.experiment.fault, REPLICAS_RESTORED_EVENT
+    limit_s = policy.budget(fault, step)
+    if not application.owns_cluster or limit_s != profiles.load(on_kind.KIND).budget(fault, step):
+        return policy
+    limit_s += durations.slowest_start_s(application, application.affected(history.section.fault))
+    limits = {**policy.budgets.get(fault, {}), step: limit_s}
+    return structs.replace(policy, budgets={**policy.budgets, fault: limits})
 
 
 def _without_limit(check: Check) -> Check:

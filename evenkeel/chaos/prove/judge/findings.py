@@ -31,9 +31,9 @@ from evenkeel.base.result.plan import (
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.services import Evidence
 from evenkeel.base.result.verdict import merge
-from evenkeel.chaos.checks.record import SetAside
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.checks.verdict import excused
+from evenkeel.chaos.history.record import SetAside
 from evenkeel.chaos.prove.judge import (
     advice,
     attribution,

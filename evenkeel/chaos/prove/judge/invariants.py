@@ -20,8 +20,8 @@ from dataclasses import replace
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Invariant, Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge import needs
 from evenkeel.chaos.prove.judge.replacement import Replacement
 from evenkeel.chaos.prove.judge.scene import FAINT, Scene, summary, usual_error

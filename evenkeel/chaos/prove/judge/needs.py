@@ -12,9 +12,9 @@ from collections.abc import Iterator
 from math import inf
 
 from evenkeel.base.result.plan import Stage
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.clients.probes.service_requests import HANG_S
 from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge.scene import Scene
 from evenkeel.chaos.prove.judge.trial import MIN_CALLS, Requests, Trial, mostly, outcome
 from evenkeel.chaos.prove.plan.durations import FINAL_REFUSAL_S, PROPAGATION_S

@@ -9,10 +9,10 @@ from __future__ import annotations
 from dataclasses import dataclass
 from math import inf
 
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.clients.probes.service_requests import is_by_name
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.pod_lives import PodLife
+from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge.trial import REJECTIONS, Requests, Trial, outcome
 from evenkeel.chaos.prove.plan.durations import PROPAGATION_S
 

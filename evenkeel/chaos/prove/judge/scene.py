@@ -14,8 +14,8 @@ from math import inf
 from typing import Any
 
 from evenkeel.base.result.plan import Invariant, Stage, Subject, Weakness, WeaknessKind
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
 from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge.trial import Requests, Sighting, Trial, outcome
 from evenkeel.chaos.prove.plan.durations import PROPAGATION_S
 from evenkeel.chaos.prove.plan.model import Application, PlannedFault

@@ -16,12 +16,12 @@ from msgspec import structs
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Subject, Weakness
 from evenkeel.chaos.clients.functions.journeys import Settlement
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.probes import service_requests
 from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.pod_lives import PodLife
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.chaos.prove.plan.durations import CLIENT_STEADY_S
 from evenkeel.chaos.prove.plan.model import PlannedFault
 

@@ -14,7 +14,6 @@ from msgspec.structs import replace
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import FAULT_KINDS, Row
 from evenkeel.chaos.clients.prober import inside
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import placements, routes, user_probes
 from evenkeel.chaos.context.application import Application, fixed_selector
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -24,6 +23,7 @@ from evenkeel.chaos.experiment.observation import ObservationPlan
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps import policy_match
 from evenkeel.chaos.history.follower import FORBIDDEN, NODES_PATH
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.prove.plan.estimation import Estimates, estimate
 from evenkeel.chaos.prove.plan.scope import Scope
 from evenkeel.kube.objects.networking import Service

@@ -28,19 +28,21 @@ from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.functions.journeys import JourneyError
 from evenkeel.chaos.clients.prober.prober import ProberError
-from evenkeel.chaos.clients.prober.sample import SamplesError
 from evenkeel.chaos.clients.probes import user_probes
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.context import application as workloads
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.conclusion import grafana, history_file
+from evenkeel.chaos.experiment.conclusion import grafana
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps import policy_match, preparation
-from evenkeel.chaos.prove.judge import reproducers
+from evenkeel.chaos.history import history_file
+from evenkeel.chaos.history.history import History
+from evenkeel.chaos.history.sample import SamplesError
+from evenkeel.chaos.prove.judge import fault_history, reproducers
 from evenkeel.chaos.prove.judge.confirmation import Weaknesses
-from evenkeel.chaos.prove.judge.fault_history import CALLER_KIND, FaultHistory, SavedTrial
+from evenkeel.chaos.prove.judge.fault_history import CALLER_KIND
 from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.chaos.prove.judge.services import results as service_results
 from evenkeel.chaos.prove.judge.trial import Sighting
@@ -109,7 +111,7 @@ class PlanRun:
         self._stop_s: dict[str, float] = {}  # no manifest shows that a program ignores SIGTERM
         self._single_process: set[str] = set()
         self._peaks: RecordedUsage | None = None
-        self._latest: FaultHistory | None = None
+        self._latest: History | None = None
         self._degraded: dict[str, str] = {}
         self._disturbed_until: dict[str, float] = {}
         self.estimates = self._estimate()
@@ -272,7 +274,7 @@ class PlanRun:
         progress.report(f"watching for late damage, for {LAST_WATCH_S:.0f} s")
         clock.sleep(max(0.0, min(LAST_WATCH_S, self._replanner.remaining_s)))
         if self._suspect_late_damage() and self._latest:
-            self._plan_again(self._latest.fault)
+            self._plan_again(self._latest.section.fault)
 
     def _suspect_late_damage(self) -> bool:
         """Record a sighting for each service that recovered from a fault and broke later. Return True if any did.
@@ -286,7 +288,8 @@ class PlanRun:
         self.findings.suspect(self.application, late)
         if late and self._latest and (file := self.findings.experiments[-1].history):
             without_calls = [dataclasses.replace(sighting, requests=None) for sighting in late]
-            self._latest = replace(self._latest, late=[*self._latest.late, *without_calls])
+            section = self._latest.section
+            self._latest = replace(self._latest, section=replace(section, late=[*section.late, *without_calls]))
             history_file.save(self._latest, Path(self.settings.run_directory, file))
         return bool(late)
 
@@ -423,15 +426,10 @@ class PlanRun:
             long_baseline=any(sighting.is_faint for sighting in suspected),
             watch_s=max((sighting.watch_s for sighting in suspected), default=0.0),
         )
-        history = self._latest = FaultHistory(
-            application=application,
-            fault=fault,
-            blocks=[block.history for block in blocks],
-            trial=None if trial is None else SavedTrial.of(trial),
-            notes=list(peak_load.checks(offered, blocks[0].history.experiment)),
-        )
-        shown, trial = history.judged(history.policy)
-        shown = history_file.keep(history, shown, self.settings.run_directory, blocks[0].run.id)
+        notes = list(peak_load.checks(offered, blocks[0].history.experiment))
+        history = fault_history.of_fault(application, fault, [block.history for block in blocks], trial, notes)
+        history = self._latest = history_file.keep(history, self.settings.run_directory, blocks[0].run.id)
+        shown, trial = fault_history.judged(history, history.policy)
         if shown.record.injected:
             self._disturbed_until |= dict.fromkeys(self._blast_radius(fault), clock.now())
         confirmed_before = len(self.findings.weaknesses.confirmed)

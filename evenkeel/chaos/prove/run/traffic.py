@@ -27,7 +27,6 @@ from evenkeel.chaos.clients.addresses.process import forwarder
 from evenkeel.chaos.clients.backoff import Backoff
 from evenkeel.chaos.clients.functions.burst import Burst
 from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement, require_address
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import network_policy, placements, routes, served, service_requests, startup
 from evenkeel.chaos.clients.probes.probe_pods import LIFETIME_S
 from evenkeel.chaos.clients.probes.served import Sent
@@ -40,6 +39,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import by_name
 from evenkeel.chaos.history.follower import Follower
 from evenkeel.chaos.history.pod_lives import PodLife, PodLives
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.prove.judge.trial import Requests
 from evenkeel.chaos.prove.plan.model import Application, Clients
 from evenkeel.kube.objects.networking import Service

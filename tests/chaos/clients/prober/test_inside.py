@@ -17,9 +17,9 @@ from msgspec.structs import replace
 from evenkeel.base.ports import free_port
 from evenkeel.chaos.clients.outages import compute_outage, find_stalls
 from evenkeel.chaos.clients.prober import inside
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import build
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from tests.chaos.fake_kubelet import ARCHITECTURE, FakeDns
 
 pytestmark = pytest.mark.integration(waits=True)

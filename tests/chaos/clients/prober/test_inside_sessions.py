@@ -16,8 +16,8 @@ from typing import Any
 import pytest
 
 from evenkeel.chaos.clients.prober import inside
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome
 from tests.chaos.fake_kubelet import ARCHITECTURE
 
 pytestmark = pytest.mark.integration(waits=True)

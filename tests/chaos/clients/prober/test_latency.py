@@ -5,8 +5,8 @@ from __future__ import annotations
 from hypothesis import given
 from hypothesis import strategies as st
 
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.history.latency import latency_quantiles, quantile, timeline
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 
 
 def test_failed_probes_have_no_latency() -> None:

@@ -23,7 +23,7 @@ from evenkeel.chaos.clients.outages import (
     overlap,
     possible_outages,
 )
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 
 INTERVAL = 0.05
 no_deadline = settings(deadline=None)  # on a busy machine a deadline is a matter of luck

@@ -18,10 +18,11 @@ import psutil
 import pytest
 
 from evenkeel.chaos.clients.outages import compute_outage, find_stalls
-from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.http import CACHE_HIT_HEADER_PATTERN
 from evenkeel.chaos.clients.prober.prober import Prober, ProberError
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample, SamplesError, read
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample, SamplesError, read
 from tests.chaos.clients.prober.local_server import LocalServer
 from tests.processes import is_running
 
@@ -164,7 +165,7 @@ def test_samples_can_be_read_while_the_prober_runs(server: LocalServer, tmp_path
 def test_the_prober_does_not_outlive_a_killed_parent(server: LocalServer, tmp_path: Path) -> None:
     script = (
         "import sys, time; from evenkeel.chaos.clients.prober.prober import Prober\n"
-        "from evenkeel.chaos.clients.prober.config import *\n"
+        "from evenkeel.chaos.history.probe_target import *\n"
         f"p = Prober(Config(targets=[Target(name='t', url={server.url!r})], samples={str(tmp_path / 's')!r}))\n"
         "p.start(); print(p.pid, flush=True); time.sleep(60)"
     )

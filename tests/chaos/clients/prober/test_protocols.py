@@ -14,10 +14,10 @@ from typing import Any
 import pytest
 
 from evenkeel.chaos.clients.prober import inside
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.prober.schedule import ProbeScheduler
 from evenkeel.chaos.clients.prober.transport import MAX_RESPONSE, parse_address
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.kube.tls import Tls
 from tests.adversarial.secrets.authority import Authority
 from tests.chaos.clients.prober.servers import Request, grpc_server, http_server, response

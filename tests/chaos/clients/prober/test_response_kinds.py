@@ -16,11 +16,12 @@ from evenkeel.base.result.services import Evidence
 from evenkeel.chaos.checks.probe_results import evaluate_outage
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.prober import inside
-from evenkeel.chaos.clients.prober.config import Config, Target
+from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample, by_target, throttled
 from evenkeel.chaos.clients.probes import health, served
 from evenkeel.chaos.history.fault_times import WallClock
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample, by_target, throttled
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.model.impact.outage_limit import OutageLimit
 from tests.chaos.clients.prober.test_inside import KEY, Server

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample, SamplesError, Writer, read, stream
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample, SamplesError, Writer, read, stream
 
 TARGET = Target(name="GET /orders/{id}", url="http://127.0.0.1")
 SAMPLES = [Sample.of(TARGET.name, seq, seq, seq, seq + 0.5, outcome) for seq, outcome in enumerate(ProbeOutcome)]

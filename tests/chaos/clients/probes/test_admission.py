@@ -11,7 +11,6 @@ import pytest
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.profile.fields import ProbePodSettings
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import client, placements, routes, startup
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.pod_manifest import KeptOutError, resources_within
@@ -20,6 +19,7 @@ from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.safety import safety_session
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest, RestError

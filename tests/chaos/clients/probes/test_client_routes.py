@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import placements, routes
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.experiment.measuring.clients import affected_nodes
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import FakeApi

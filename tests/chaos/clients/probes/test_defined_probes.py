@@ -21,13 +21,13 @@ from evenkeel.audit.header import profile_header
 from evenkeel.base import profile
 from evenkeel.base.result.probe_summary import REACHABLE_ONLY
 from evenkeel.base.result.services import Evidence
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import health, user_probes
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.measuring import clients
 from evenkeel.chaos.experiment.run import run
 from evenkeel.chaos.experiment.steps import preparation
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.result import Result, parse_timestamp
 from evenkeel.chaos.safety import records
 from evenkeel.cli.chaos_text import result_text

@@ -19,9 +19,9 @@ from evenkeel.chaos.clients.prober.inside import build
 from evenkeel.chaos.clients.probes import client
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.conclusion import history_file
 from evenkeel.chaos.experiment.measuring import baseline
 from evenkeel.chaos.experiment.steps import preparation
+from evenkeel.chaos.history import history_file
 from evenkeel.chaos.result import Check, Result, Target
 from tests.chaos.fake_api import OWN_PODS, PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, create_service

@@ -6,10 +6,10 @@ import pytest
 
 from evenkeel.chaos.checks.probe_results import evaluate_outage
 from evenkeel.chaos.clients.outages import compute_outage
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.chaos.result import FAIL, PASS, Verdict, timestamp
 from evenkeel.model.impact.outage_limit import OutageLimit
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes.service_requests import as_real_clients
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.result import PASS
 
 

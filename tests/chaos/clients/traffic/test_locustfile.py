@@ -151,7 +151,7 @@ def test_a_locust_that_died_prevents_a_pass(shop: Shop, tmp_path: Path) -> None:
 def test_a_locust_that_is_cpu_bound_prevents_a_pass(
     shop: Shop, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("evenkeel.chaos.clients.traffic.recording.MAX_TIMER_LAG_S", 0.25)
+    monkeypatch.setattr("evenkeel.chaos.history.locust_recording.MAX_TIMER_LAG_S", 0.25)
     busy = tmp_path / "busy"
     lines = ("import os, time", f"end = time.time() + 0.4 * os.path.exists('{busy}')", "while time.time() < end: pass")
     targets, check = disrupt(write_locustfile(tmp_path, with_task(*lines)), shop, busy.touch)

@@ -28,7 +28,8 @@ PROGRAM = """
 import sys, pytest
 from pathlib import Path
 from evenkeel.chaos.faults import experiment
-from evenkeel.chaos.clients.traffic import recording, user_traffic
+from evenkeel.chaos.history import locust_recording as recording
+from evenkeel.chaos.clients.traffic import user_traffic
 experiment.FOLDER = Path(sys.argv.pop(1))
 user_traffic.MIN_BASELINE_S = 0.5
 recording.MAX_TIMER_LAG_S = 60

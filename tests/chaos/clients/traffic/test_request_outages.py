@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 
 from evenkeel.chaos.clients.traffic import outages
-from evenkeel.chaos.clients.traffic.recording import LocustRecording, Request, Status, saturated_fraction
+from evenkeel.chaos.history.locust_recording import LocustRecording, Request, Status, saturated_fraction
 from evenkeel.chaos.result import Target, timestamp
 
 START = 10.0

@@ -17,12 +17,19 @@ from evenkeel.base.result.model import State
 from evenkeel.chaos.checks import series
 from evenkeel.chaos.checks.attribution import find_disruptions
 from evenkeel.chaos.checks.series import OutageSeries
-from evenkeel.chaos.clients.outages import Interval, compute_outage
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, Sample
-from evenkeel.chaos.experiment.conclusion.disruptions import REMAINDER, Observation, ObservedRequest, period_of, results
+from evenkeel.chaos.clients.outages import compute_outage
+from evenkeel.chaos.experiment.conclusion.disruptions import (
+    REMAINDER,
+    DuringSection,
+    ObservedRequest,
+    period_of,
+    results,
+)
 from evenkeel.chaos.history.cluster_history import ClusterHistory, Seen
-from evenkeel.chaos.history.fault_times import WallClock
+from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
+from evenkeel.chaos.history.history import History
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
@@ -111,16 +118,16 @@ class Story:
         for sample in samples(seconds, outcome):
             measured.add(sample)
         measured.finish(seconds)
-        observation = Observation(
-            period=Interval(0, seconds),
+        section = DuringSection(
             subjects=[ObservedRequest(WEB, TARGET, frozenset({DB.name}), **subject)],
             series={TARGET.name: measured},
             disruptions=disruptions,
             rows={WEB.name: WEB, DB.name: DB},
-            policy=profile.load(),
-            clock=WallClock(0),
         )
-        return results(observation)
+        described, times = Result(name=REMAINDER, verdict=UNKNOWN), FaultTimes(started=0, ended=seconds)
+        return results(
+            History(experiment=described, policy=profile.load(), clock=WallClock(0), times=times, section=section)
+        )
 
 
 def outages(experiments: Sequence[Result]) -> list[tuple[str, int]]:

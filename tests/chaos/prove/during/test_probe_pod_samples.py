@@ -8,9 +8,9 @@ from random import Random
 import pytest
 
 from evenkeel.chaos.checks.series import OutageSeries
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.clients.probes.merging import Merger, Witness
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, Sample
 
 TARGET = Target(name="service shop/web", url="http://10.0.0.1", interval_s=0.1)
 Pod = tuple[Witness, ProbeRecording]

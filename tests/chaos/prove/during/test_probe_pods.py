@@ -11,12 +11,12 @@ import pytest
 
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.checks.series import OutageSeries
-from evenkeel.chaos.clients.prober import sample
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.probes import supervision
 from evenkeel.chaos.clients.probes.supervision import Supervisor
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
+from evenkeel.chaos.history import sample
 from evenkeel.chaos.history.cluster_history import NodeState
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.fake_api import OWN_PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet

@@ -16,10 +16,10 @@ import msgspec
 from evenkeel.artifacts import cache, pypi
 from evenkeel.artifacts.tools import ArtifactError, Progress
 from evenkeel.chaos.clients.prober import grpc, http
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.clients.prober.inside import build
-from evenkeel.chaos.clients.prober.sample import Content, ProbeOutcome, Sample
 from evenkeel.chaos.clients.prober.transport import parse_address
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.sample import Content, ProbeOutcome, Sample
 
 INTERVAL_S = 0.1  # between log lines, and the minimum between probes; as in prober.c
 MAX_EXPECTED_BYTES = 255

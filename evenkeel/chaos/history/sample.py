@@ -18,8 +18,8 @@ import msgspec
 from evenkeel.base.confidentiality import private_files
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.clock import since_boot_s
-from evenkeel.chaos.clients.prober.config import Target
 from evenkeel.chaos.history.calls import Call
+from evenkeel.chaos.history.probe_target import Target
 
 FORMAT = "evenkeel.samples/v4"
 

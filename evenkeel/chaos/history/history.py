@@ -1,7 +1,6 @@
-"""All that happened in one experiment, as plain data. `judge` turns it into a result, now or in a later process.
+"""All that happened in one test, as plain data. Checks turn it into a result, now or in a later process.
 
-Times are seconds on the monotonic clock of the machine that ran it, and `NEVER` for what did not happen. A history has
-no secret, header value or body.
+A history has no secret, header value or body.
 """
 
 from __future__ import annotations
@@ -9,29 +8,29 @@ from __future__ import annotations
 import zlib
 from collections.abc import Mapping, Sequence
 from pathlib import PurePath
+from typing import Any
 
 import msgspec
-from msgspec import Struct
+from msgspec import Struct, field
 from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.profile.fields import Stop, Traffic
 from evenkeel.base.result.services import ServiceResult
-from evenkeel.chaos.checks.outage_limit import ClientLimits
-from evenkeel.chaos.checks.record import Decision, ExperimentRecord
-from evenkeel.chaos.clients.prober.config import Target
-from evenkeel.chaos.clients.prober.sample import ProbeRecording, Sample
-from evenkeel.chaos.clients.traffic.objectives import Reading
-from evenkeel.chaos.clients.traffic.recording import LocustRun
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
-from evenkeel.chaos.faults.etcd.etcd import Leadership as Raft
-from evenkeel.chaos.faults.observation import RecoveryStep
 from evenkeel.chaos.history.calls import Call, CallHistory
+from evenkeel.chaos.history.client_limits import ClientLimits
 from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.leases import Election
-from evenkeel.chaos.history.metrics import Metrics, NoMetrics
+from evenkeel.chaos.history.leases import Leadership as Raft
+from evenkeel.chaos.history.locust_recording import LocustRun
+from evenkeel.chaos.history.metrics import Metrics, NoMetrics, Reading
 from evenkeel.chaos.history.poll_history import NEVER, PollHistory
+from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.record import Decision, ExperimentRecord
+from evenkeel.chaos.history.recovery_step import RecoveryStep
+from evenkeel.chaos.history.sample import ProbeRecording, Sample
 from evenkeel.chaos.history.writes import ApiWrites, DataWrites
 from evenkeel.chaos.result import Result
 from evenkeel.kube.clusters.pressure import CpuUsage
@@ -40,15 +39,14 @@ from evenkeel.kube.clusters.pressure import CpuUsage
 class ClusterEvents(Struct, frozen=True, kw_only=True):
     """What the cluster did, and when it could be read."""
 
-    steps: Sequence[RecoveryStep]  # of the recovery, also those that were not seen
-    polls: Mapping[str, PollHistory]
-    until: float
-    elections: Sequence[Election]
-    etcd_leadership: tuple[Raft | None, Raft | None]  # before and after
-    cpu_usage: Sequence[CpuUsage | None]  # of the machine that the nodes share, between the phases
+    steps: Sequence[RecoveryStep] = ()  # of the recovery, also those that were not seen
+    polls: Mapping[str, PollHistory] = {}
+    until: float = NEVER
+    elections: Sequence[Election] = ()
+    etcd_leadership: tuple[Raft | None, Raft | None] = (None, None)  # before and after
+    cpu_usage: Sequence[CpuUsage | None] = ()  # of the machine that the nodes share, between the phases
 
     def polls_of(self, kind: str) -> PollHistory:
-        """Return the polls of one kind of object. There are none if it was not observed."""
         return self.polls.get(kind, PollHistory(kind=kind))
 
 
@@ -86,7 +84,7 @@ class SavedCalls(Struct, frozen=True):
     def of(cls, history: CallHistory) -> SavedCalls:
         """Return the saved form of one client's calls. Either all of the calls are probe samples, or none is."""
         probes = [
-            replace(call, **{field: round(getattr(call, field), 4) for field in ("scheduled", "start", "duration_s")})
+            replace(call, **{name: round(getattr(call, name), 4) for name in ("scheduled", "start", "duration_s")})
             for call in history.calls
             if isinstance(call, Sample)
         ]
@@ -95,47 +93,51 @@ class SavedCalls(Struct, frozen=True):
 
     @property
     def history(self) -> CallHistory:
-        """The history with its calls."""
         return replace(self.others, calls=self.probes or self.others.calls)
 
 
 class EdgeEvents(Struct, frozen=True, kw_only=True):
     """What a fault on dependencies did. Any other fault has no `edges`."""
 
-    edges: Sequence[ResolvedEdge]
-    observations: Sequence[EdgeObservation]  # one for each edge, if the fault ran to its end
-    connections_reset: float
+    edges: Sequence[ResolvedEdge] = ()
+    observations: Sequence[EdgeObservation] = ()  # one for each edge, if the fault ran to its end
+    connections_reset: float = NEVER
 
 
-class History(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenkeel.history/v1"):
-    """One block, with what the cluster, the clients and Prometheus have seen of it."""
+class History(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenkeel.history/v2"):
+    """What the cluster, the clients and Prometheus have seen of a fault, a load test or an observation.
+
+    Users keep these files. If a key of the JSON changes, at any depth, add a step to `migrations`.
+    """
 
     experiment: Result  # its names, proof and timestamps
-    record: ExperimentRecord  # what the block itself has shown, with the checks that had to read the cluster
+    record: ExperimentRecord = ExperimentRecord()  # with the checks that had to read the cluster
     policy: Profile  # as `judging_keys` returns it
     client_keys: Mapping[str, int] = {}  # as `client_keys` returns them
-    limits: ClientLimits
-    applications: Sequence[Application]
-    hits_application: bool
+    limits: ClientLimits = ClientLimits("", frozenset(), {})
+    applications: Sequence[Application] = ()
+    hits_application: bool = False
 
     clock: WallClock
-    times: FaultTimes
-    healthy_within_s: float
-    has_rollback: bool
-    recovered: bool  # without the rollback, as far as the fault lets anything recover
-    cut_short: bool  # the observation ended before a recovery could be seen
+    times: FaultTimes = field(default_factory=FaultTimes)
+    healthy_within_s: float = NEVER
+    has_rollback: bool = False
+    recovered: bool = False  # without the rollback, as far as the fault lets anything recover
+    cut_short: bool = False  # the observation ended before a recovery could be seen
 
-    cluster: ClusterEvents
-    edges: EdgeEvents
+    cluster: ClusterEvents = ClusterEvents()
+    edges: EdgeEvents = EdgeEvents()
     probes: Probes = Probes()
-    clients: Sequence[SavedCalls] = ()  # those of a test
+    clients: Sequence[SavedCalls] = ()
     test: Decision | None = None  # the outcome of its assertions
     locust: LocustRun | None = None
     services: Sequence[tuple[Application, ServiceResult]] = ()
-    objectives: Mapping[str, Reading]  # by query
-    metrics: Metrics | NoMetrics | None
+    objectives: Mapping[str, Reading] = {}  # by query
+    metrics: Metrics | NoMetrics | None = None
     api_writes: ApiWrites | None = None
     data_writes: DataWrites | None = None
+
+    section: Any = None  # a tagged struct with what only `prove`, a load test or `--during` records
 
 
 def judging_keys(policy: Profile) -> Profile:

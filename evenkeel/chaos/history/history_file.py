@@ -1,4 +1,4 @@
-"""Saves and loads the history of a fault or a load test.
+"""Saves and loads a history.
 
 The file is gzipped JSON, which may contain the non-standard values Infinity and NaN. The checksum of gzip reveals any
 damage.
@@ -15,12 +15,13 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from evenkeel.base import progress
 from evenkeel.base.confidentiality import private_files
 from evenkeel.base.inputs import bounded_file
 from evenkeel.base.inputs.limits import MIB
-from evenkeel.chaos.checks.history import History
-from evenkeel.chaos.checks.summary import Conclusion
+from evenkeel.chaos.history import migrations
 from evenkeel.chaos.history.calls import without_message
+from evenkeel.chaos.history.history import History
 from evenkeel.chaos.result import UNKNOWN, Check
 
 SUFFIX = ".history.json.gz"
@@ -31,11 +32,8 @@ class HistoryError(Exception):
     """A history can't be saved or loaded. The message names its file."""
 
 
-def save(history: msgspec.Struct, path: Path) -> None:
-    """Write a history to a file that only the user can read.
-
-    Raises `HistoryError` if the file can't be written, or if the history is larger than `MAX_MIB`.
-    """
+def save(history: History, path: Path) -> None:
+    """Write a history to a file that only the user can read. Raises `HistoryError`."""
     content = json.dumps(_without_messages(msgspec.to_builtins(history)), separators=(",", ":")).encode()
     if len(content) > MAX_MIB * MIB:
         raise HistoryError(f"{path} would be larger than {MAX_MIB} MiB; send fewer requests")
@@ -63,17 +61,14 @@ def _without_messages(value: Any) -> Any:
     return {key: _without_messages(item) for key, item in value.items()}
 
 
-def load(path: Path, kind: Any = History) -> Any:
-    """Read a history of the type `kind`, which may be a union of types.
+def load(path: Path, section: Any = Any) -> History:
+    """Read a history that any release has written. `section` is the type of its section; by default that stays JSON.
 
-    Raises `HistoryError` if the file is missing, damaged or of another type.
+    Raises `HistoryError` if the file is missing or damaged.
     """
     try:
-        with bounded_file.open_regular_file(path) as file, gzip.open(file) as unpacked:
-            content = unpacked.read(MAX_MIB * MIB + 1)
-        if len(content) > MAX_MIB * MIB:
-            raise HistoryError(f"{path} is larger than {MAX_MIB} MiB, so Evenkeel has not written it")
-        return msgspec.convert(json.loads(content), kind, str_keys=True)
+        history = msgspec.convert(migrations.current(_unpacked(path)), History, str_keys=True)
+        return replace(history, section=msgspec.convert(history.section, section, str_keys=True))
     except msgspec.ValidationError as error:
         raise HistoryError(f"{path} has another format ({error}); use the Evenkeel that wrote it") from error
     except (gzip.BadGzipFile, EOFError, zlib.error, ValueError, RecursionError) as error:
@@ -82,15 +77,28 @@ def load(path: Path, kind: Any = History) -> Any:
         raise HistoryError(f"{path} can't be read: {error.strerror or error}") from error
 
 
-def keep(history: msgspec.Struct, conclusion: Conclusion, directory: str, name: str) -> Conclusion:
-    """Save a history in `directory`, and return `conclusion` with the name of the file.
+def _unpacked(path: Path) -> bytes:
+    content = bytearray()
+    with bounded_file.open_regular_file(path) as file, gzip.open(file) as unpacked:
+        try:
+            while part := unpacked.read1(MIB):
+                content += part
+                if len(content) > MAX_MIB * MIB:
+                    raise HistoryError(f"{path} is larger than {MAX_MIB} MiB, so Evenkeel has not written it")
+        except EOFError:
+            if not migrations.is_write_log(content):  # a killed writer has left that unfinished
+                raise
+    return bytes(content)
 
-    If saving fails, the conclusion gets a note instead. If `directory` is empty, nothing is saved.
-    """
+
+def keep(history: History, directory: str, name: str) -> History:
+    """Save a history unless `directory` is empty. Return it with the file's name, or with a note on what went wrong."""
     if not directory:
-        return conclusion
+        return history
     try:
         save(history, Path(directory, name + SUFFIX))
     except HistoryError as error:
-        return conclusion.with_note(Check(name="history", verdict=UNKNOWN, message=str(error), affects_verdict=False))
-    return replace(conclusion, measured=replace(conclusion.measured, history=name + SUFFIX))
+        progress.report(f"WARNING: {error}")
+        note = Check(name="history", verdict=UNKNOWN, message=str(error), affects_verdict=False)
+        return replace(history, record=replace(history.record, checks=(*history.record.checks, note)))
+    return replace(history, experiment=replace(history.experiment, history=name + SUFFIX))
