@@ -27,7 +27,7 @@ sys.path.insert(0, str(ROOT))
 
 from evenkeel.base import profile as profiles  # noqa: E402
 from evenkeel.chaos.context.settings import Settings  # noqa: E402
-from evenkeel.chaos.faults import catalogue, experiment  # noqa: E402
+from evenkeel.chaos.faults import catalogue  # noqa: E402
 from evenkeel.kube.clusters.cluster import Cluster  # noqa: E402
 from tests.lab import killing  # noqa: E402
 from tests.lab.killing import Kill  # noqa: E402
@@ -36,8 +36,8 @@ from tests.lab.killing import Kill  # noqa: E402
 def targets(cluster: Cluster, only: list[str]) -> list[tuple[str, str]]:
     """Return every (experiment, target) pair that the cluster supports."""
     pairs = []
-    for name, definition in experiment.load_all().items():
-        fault = catalogue.fault(definition.fault)
+    for fault in sorted(catalogue.all_faults().values(), key=catalogue.name_of):
+        name = catalogue.name_of(fault)
         if fault.requirements.capabilities - cluster.capabilities:
             continue
         pairs += [
@@ -52,7 +52,7 @@ def targets(cluster: Cluster, only: list[str]) -> list[tuple[str, str]]:
 
 def recovery_limit_s(profile: profiles.Profile, name: str, within_s: float) -> float:
     """Return the recovery limit in seconds: `within_s`, or the profile's limit for the fault if that is longer."""
-    limits = profile.budgets.get(experiment.find(name).fault, {})
+    limits = profile.budgets.get(catalogue.fault(name).id, {})
     return max(within_s, limits.get("return", 0.0), limits.get("*", 0.0))
 
 

@@ -26,7 +26,7 @@ import msgspec
 from evenkeel.base.result.model import Cluster, Profile, Run, State, Tool, timestamp
 from evenkeel.base.result.verdict import summarize
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.faults import experiment
+from evenkeel.chaos.faults import catalogue
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters import discovery
 from evenkeel.kube.clusters.cluster import ClusterError
@@ -166,7 +166,7 @@ def temporary_lab(timings: str) -> Iterator[Lab]:
 
 def _select_experiments(only: Sequence[str]) -> Iterator[tuple[str, str]]:
     for name, target in FAULTS:
-        if not only or experiment.find(name).fault in only:
+        if not only or catalogue.fault(name).id in only:
             yield name, target
 
 

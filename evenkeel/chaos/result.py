@@ -1,6 +1,6 @@
 """The result of an experiment: an entry of `experiments[]` in run.json, whose model is `evenkeel.base.result.model`.
 
-In this package the type is called `Result`, because `Experiment` is the definition read from an experiment file.
+In this package the type is called `Result`, because `Experiment` is its definition.
 """
 
 from __future__ import annotations

@@ -123,11 +123,10 @@ def _disruptor_role(ids: list[str], app: str, namespace: str) -> str:
     """
     from evenkeel.chaos.context.application import parse
     from evenkeel.chaos.experiment.role import api_only_faults, manifests, namespace_manifests, node_faults
-    from evenkeel.chaos.faults import experiment
     from evenkeel.chaos.faults.catalogue import fault
     from evenkeel.kube.clusters.cluster import ClusterError
 
-    with exit_on_error(experiment.UnknownExperimentError, ValueError, ClusterError):
+    with exit_on_error(ValueError, ClusterError):
         applications = parse(app, namespace)
         if ids == ["api"]:
             faults = [
@@ -136,7 +135,7 @@ def _disruptor_role(ids: list[str], app: str, namespace: str) -> str:
         elif ids == ["all"]:
             faults = node_faults()
         else:
-            faults = [fault(experiment.find(name).fault) for name in ids]
+            faults = [fault(name) for name in ids]
         if namespace:
             return namespace_manifests(faults, namespace, [named for named in applications if named.is_custom])
     app_option = "" if app == options.REFERENCE_APP else f" --app {app}"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -76,8 +76,8 @@ def build_settings(**values: Any) -> Settings:
 
 
 @contextmanager
-def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed: bool) -> Iterator[None]:
-    """Prepare the cluster for the experiments `ids`, and clean up after the last one.
+def experiment_session(settings: Settings, *, allowed: bool) -> Iterator[None]:
+    """Prepare the cluster for experiments, and clean up after the last one.
 
     `allowed` says that the cluster may be changed. Only then does this refuse a cluster that is stopped or that another
     run is using, heal dead runs, and clean up. Invalid input and cluster errors end the command with a one-line message
@@ -90,7 +90,6 @@ def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed
     from evenkeel.chaos.context import monitoring
     from evenkeel.chaos.experiment import runner
     from evenkeel.chaos.experiment.steps import preparation
-    from evenkeel.chaos.faults.files.custom import Custom
     from evenkeel.chaos.safety.lease import LeaseBusyError
     from evenkeel.kube.clusters.cluster import ClusterError
     from evenkeel.kube.prometheus import config_check
@@ -100,13 +99,6 @@ def experiment_session(settings: Settings, ids: Collection[str] = (), *, allowed
         with exit_on_error(
             runner.UsageError, config_check.MonitoringConfigError, DataError, ClusterError, LeaseBusyError, ValueError
         ):
-            for experiment_id in ids:
-                _, fault = runner.find_experiment(experiment_id)
-                if isinstance(fault, Custom) and (irreversible := fault.irreversible_actions()):
-                    print_stderr(
-                        f"{experiment_id}: Evenkeel can't undo {', '.join(irreversible)}; "
-                        "only the file's own rollbacks can"
-                    )
             _ = settings.applications, settings.named_edges  # raises if a name is invalid
             monitoring.check_options(settings)
             if settings.data_url:

@@ -56,13 +56,14 @@ def _controls() -> Iterator[Entry]:
 
 
 def _faults() -> Iterator[Entry]:
-    from evenkeel.chaos.faults import catalogue, experiment, experiment_file
+    from evenkeel.chaos.faults import catalogue
 
-    for name, definition in sorted(experiment.load_all().items(), key=lambda item: item[1].fault):
-        fault = catalogue.fault(definition.fault)
+    for fault in catalogue.all_faults().values():
+        definition = catalogue.default_experiment(fault)
+        name = definition.name
         needs = sorted(fault.requirements.capabilities)
         details = [
-            ("what", experiment_file.description(fault)),
+            ("what", catalogue.description(fault)),
             ("needs", ", ".join(needs) or "only the cluster's API"),
             *(("target", f"{target}: {description}") for target, description in fault.targets.items()),
             ("run", f"evenkeel prove --fault {name} --app NAMESPACE/NAME --context NAME --dry-run"),

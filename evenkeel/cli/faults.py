@@ -57,8 +57,10 @@ def run_faults(
     """
     from evenkeel.chaos.context import labelled_system
     from evenkeel.chaos.experiment import runner
+    from evenkeel.chaos.faults.files.custom import Custom
+    from evenkeel.chaos.result_text import result_text
     from evenkeel.chaos.safety import interrupt
-    from evenkeel.cli.chaos_text import plan_text, result_text
+    from evenkeel.cli.chaos_text import plan_text
     from evenkeel.report import overwriting, services
 
     ids = options.split_list(faults or (), "--fault")
@@ -70,10 +72,15 @@ def run_faults(
     if settings.run_directory:  # before the cluster is contacted
         with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
             overwriting.check(Path(settings.run_directory))
+    with exit_on_error(runner.UsageError, ValueError):
+        found = [runner.find_experiment(name, target) for name in ids]
+    for name, (_, fault) in zip(ids, found, strict=True):
+        if isinstance(fault, Custom) and (irreversible := fault.irreversible_actions()):
+            print_stderr(f"{name}: Evenkeel can't undo {', '.join(irreversible)}; only the file's own rollbacks can")
     results = []
-    with experiment_session(settings, ids, allowed=settings.allow_disruption and not dry_run):
+    with experiment_session(settings, allowed=settings.allow_disruption and not dry_run):
         if dry_run:
-            plans = [runner.plan(experiment_id, settings, target) for experiment_id in ids]
+            plans = [runner.dry_run(chosen, settings, fault) for chosen, fault in found]
             for plan in plans:
                 typer.echo(
                     msgspec.json.encode(plan).decode() if output == "json" else _wrap_if_terminal(plan_text(plan))
@@ -82,8 +89,8 @@ def run_faults(
         audits = runner.audits_for(settings)
         writer = _start_run(settings) if settings.run_directory else None
         with interrupt.track_signals() as was_interrupted:
-            for experiment_id in ids:
-                results.append(runner.run(experiment_id, settings, target, audits))
+            for chosen, fault in found:
+                results.append(runner.run_chosen(chosen, fault, settings, audits))
                 if output == "text":
                     typer.echo(_wrap_if_terminal(result_text(results[-1])))
                 record_dependencies(settings, results[-1])

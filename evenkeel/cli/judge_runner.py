@@ -14,7 +14,7 @@ from evenkeel.chaos.history.history_file import HistoryError
 from evenkeel.chaos.load.judge import record_of
 from evenkeel.chaos.replay import replay, run_of
 from evenkeel.chaos.result import Result
-from evenkeel.cli.chaos_text import verdict_text
+from evenkeel.chaos.result_text import verdict_text
 from evenkeel.cli.output import exit_on_error, print_result, print_stderr, wrap_to_terminal
 from evenkeel.cli.prove_runner import exit_status
 from evenkeel.report import runs, services, weaknesses

@@ -18,6 +18,7 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import runs_in_effect
 from evenkeel.chaos.experiment.steps import selection
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
+from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.files.activities import is_namespace_name
 from evenkeel.chaos.faults.victim import NoVictimError
@@ -29,7 +30,14 @@ from evenkeel.testing.pod_selector import PodSelector
 
 
 def arguments(
-    name: str | Fault, run: Settings, *, on: str | PodSelector | None, app: str | None, target: str, run_names_app: bool
+    experiment: Experiment,
+    fault: Fault,
+    run: Settings,
+    *,
+    on: str | PodSelector | None,
+    app: str | None,
+    target: str,
+    run_names_app: bool,
 ) -> dict[str, Any]:
     """Return the settings `on` and `app` for a fault. Without `app`, the owners of the named pods are the application.
 
@@ -41,14 +49,13 @@ def arguments(
     __tracebackhide__ = True
     if on is None:
         return {"app": app}
-    experiment, fault = (
-        runner.find_experiment(name, target) if isinstance(name, str) else (runner.experiment_of(name), name)
-    )
     try:
         named = _named(on, run, app, run_names_app)
         selection.check_aim(experiment, fault, named)
         if target in fault.choosing_targets:
-            raise ValueError(f"{name}: target={target!r} and on={on!r} both choose the victim; leave out one of them")
+            raise ValueError(
+                f"{experiment.name}: target={target!r} and on={on!r} both choose the victim; leave out one of them"
+            )
         return {"on": named, "app": _owners(run, named) if app is None else app}
     except ClusterError as error:
         raise pytest.fail.Exception(f"{experiment.name}: {error}", pytrace=False) from None
@@ -128,19 +135,15 @@ def _distinct_owners(rest: Rest, pods: list[Pod]) -> tuple[application.Applicati
     return tuple(owners.values())
 
 
-def default_target(name: str, settings: Settings) -> str:
-    """Return the target to use if a test gives none.
-
-    For a zone outage, this is the zone with the most Ready pods of the application. For any other fault it is an empty
-    string, which selects the fault's own default.
-    """
-    chooses_zone = settings.on is None and runner.find_experiment(name)[1].id == ZoneOutage.id
-    return runner.busiest_target(name, settings) if chooses_zone else ""
+def with_default_target(experiment: Experiment, fault: Fault, settings: Settings) -> Experiment:
+    """For a test that gives no target, a zone outage hits the zone with the most Ready pods of the application."""
+    if settings.on is None and fault.id == ZoneOutage.id:
+        return replace(experiment, target=runner.busiest_target(experiment, fault, settings))
+    return experiment
 
 
-def without_unneeded_application(name: str, target: str, settings: Settings) -> Settings:
+def without_unneeded_application(experiment: Experiment, fault: Fault, settings: Settings) -> Settings:
     """Return a block's settings without the default application, unless the fault or a stop condition needs one."""
-    experiment, fault = runner.find_experiment(name, target)
     is_needed = is_probed(settings) or selection.needs_application(fault, experiment.target, settings.on)
     return settings if is_needed else replace(settings, app=())
 

@@ -34,14 +34,14 @@ from evenkeel.chaos.experiment.block_clients import BlockClients, Probes, StopPr
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.experiment import Experiment as Definition
-from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.fault import Fault, experiment_of
 from evenkeel.chaos.faults.pods.process_signal import ProcessChoice, ProcessSignal
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.load.scenario import PROBES_VARIANT
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
+from evenkeel.chaos.result_text import result_text
 from evenkeel.chaos.safety import interrupt
 from evenkeel.chaos.safety.preflight import RefusedError
-from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.nodes.signals import Signal
 from evenkeel.kube.kubeconfig import contexts
@@ -207,12 +207,12 @@ class Chaos:
             ValueError: `on` is malformed, or the fault or its target can't be aimed at that object.
         """
         __tracebackhide__ = True
-        name = self._located(name)
-        settings = self._settings_with(edges=edges, must_survive=probes, **self._aim(name, on, app, target))
+        chosen, fault = runner.find_experiment(self._located(name), target)
+        settings = self._settings_with(edges=edges, must_survive=probes, **self._aim(chosen, fault, on, app, target))
         if app is None and not probes and not self._run_names_app():
-            settings = aiming.without_unneeded_application(name, target, settings)
-        target = target or aiming.default_target(name, settings)
-        return self._block(*runner.find_experiment(name, target), settings, start=start)
+            settings = aiming.without_unneeded_application(chosen, fault, settings)
+        chosen = chosen if target else aiming.with_default_target(chosen, fault, settings)
+        return self._block(chosen, fault, settings, start=start)
 
     def signal(
         self,
@@ -252,8 +252,8 @@ class Chaos:
         __tracebackhide__ = True
         signal = Signal.named(name.name if isinstance(name, Signals) else str(name))
         fault = ProcessSignal(signal, ProcessChoice(container, process, nth))
-        settings = self._settings_with(**self._aim(fault, on, app, ""))
-        return self._block(runner.experiment_of(fault), fault, settings, start=start)
+        settings = self._settings_with(**self._aim(experiment_of(fault), fault, on, app, ""))
+        return self._block(experiment_of(fault), fault, settings, start=start)
 
     def patched(
         self, name: str, patch: Mapping[str, Any], *, app: str | None = None, stuck: bool = False
@@ -308,7 +308,7 @@ class Chaos:
             accept_outage=settings.accept_outage,
             disposable_data=settings.load_profile().disruption.disposable_data,
         )
-        return self._block(runner.experiment_of(fault), fault, settings)
+        return self._block(experiment_of(fault), fault, settings)
 
     def observe(self, *, app: str | None = None) -> AbstractContextManager[FaultBlock]:
         """Watch an application while the code in a `with` statement changes it, for example with `helm upgrade`.
@@ -599,9 +599,9 @@ class Chaos:
         if max_outage_s is not None and not 0 <= max_outage_s < math.inf:
             raise ValueError(f"max_outage_s={max_outage_s} is not a limit: give a finite number of seconds, at least 0")
         self._before_fault()
-        fault = self._located(fault)
+        chosen, found = runner.find_experiment(self._located(fault), target)
         arguments = {
-            **self._aim(fault, on, app, target),
+            **self._aim(chosen, found, on, app, target),
             "edges": edges,
             "locustfile": None if locustfile is None else str(self._request.path.parent / locustfile),
             "locust_host": host,
@@ -609,7 +609,7 @@ class Chaos:
             "locust_spawn_rate": spawn_rate,
             "max_outage_s": max_outage_s,
         }
-        return self._survived(fault, target, self._settings_with(must_survive=True, **arguments))
+        return self._survived(chosen, found, target, self._settings_with(must_survive=True, **arguments))
 
     def measure(self, fault: str, *, app: str | None = None, target: str = "") -> Outcome:
         """Inject a fault under Evenkeel's own probes, wait for the recovery, roll it back, and judge it by the policy.
@@ -634,7 +634,7 @@ class Chaos:
         fault = self._located(fault)
         settings = self._settings_with(app=app)
         if (expect := controls.collector(self._request)) is None:
-            return self._survived(fault, target, replace(settings, must_survive=True))
+            return self._survived(*runner.find_experiment(fault, target), target, replace(settings, must_survive=True))
         result = controls.run_experiment(self._request, fault, target, settings)
         evaluation.evaluate(result, expect)
         return Outcome(result, expect)
@@ -676,10 +676,10 @@ class Chaos:
             settings = replace(settings, app=app) if variant == PROBES_VARIANT else self._settings_with(app=app)
         return load_outcome.run(self._request, name, variant, rates, settings)
 
-    def _survived(self, fault: str, target: str, settings: Settings) -> Outcome:
+    def _survived(self, chosen: Definition, fault: Fault, target: str, settings: Settings) -> Outcome:
         """Run the fault as an experiment, and return its outcome. The test fails unless the verdict is `pass`."""
         __tracebackhide__ = True
-        result = self._run(fault, target, settings)
+        result = self._run(chosen, fault, target, settings)
         if result.verdict != Verdict.PASS:
             application = settings.app if isinstance(settings.app, str) else settings.app[0]
             headline = f"{application} {_HEADLINES[result.verdict]} {result.name}"
@@ -691,10 +691,12 @@ class Chaos:
         """Resolve the path of a Chaos Toolkit file against the test's directory. Return any other name unchanged."""
         return str(self._request.path.parent / fault) if runner.names_file(fault) else fault
 
-    def _aim(self, name: str | Fault, on: str | PodSelector | None, app: str | None, target: str) -> dict[str, Any]:
+    def _aim(
+        self, chosen: Definition, fault: Fault, on: str | PodSelector | None, app: str | None, target: str
+    ) -> dict[str, Any]:
         __tracebackhide__ = True
         return aiming.arguments(
-            name, self._settings, on=on, app=app, target=target, run_names_app=self._run_names_app()
+            chosen, fault, self._settings, on=on, app=app, target=target, run_names_app=self._run_names_app()
         )
 
     def _run_names_app(self) -> bool:
@@ -735,12 +737,12 @@ class Chaos:
             )
         return settings
 
-    def _run(self, fault: str, target: str, settings: Settings) -> Experiment:
+    def _run(self, chosen: Definition, fault: Fault, target: str, settings: Settings) -> Experiment:
         """Run the fault and record its result for the reports. If SIGINT or SIGTERM has arrived, then end pytest."""
         __tracebackhide__ = True
-        target = target or aiming.default_target(fault, settings)
+        chosen = chosen if target else aiming.with_default_target(chosen, fault, settings)
         with interrupt.track_signals() as was_interrupted:
-            result = runner.run(fault, settings, target)
+            result = runner.run_chosen(chosen, fault, settings)
             self._request.node.user_properties.append((EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result)))
             if was_interrupted():
                 pytest.exit(interrupt.MESSAGE)

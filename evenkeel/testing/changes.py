@@ -9,11 +9,10 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults.changes.observed import ObservedChange
 from evenkeel.chaos.faults.changes.patch import NamedObject
 from evenkeel.chaos.faults.experiment import Experiment
-from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.fault import Fault, experiment_of
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest
 from evenkeel.testing import aiming
@@ -49,5 +48,5 @@ def observing(
 ) -> Iterator[FaultBlock]:
     """Open a block that injects no fault, and only watches the application's pods while the test changes them."""
     __tracebackhide__ = True
-    with closing(ObservedChange()) as fault, block(runner.experiment_of(fault), fault, settings) as change:
+    with closing(ObservedChange()) as fault, block(experiment_of(fault), fault, settings) as change:
         yield change

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-29, target: pair, observe_s: [10, 460], healthy_within_s: 240}
+      arguments: {fault: several-at-once, target: pair, observe_s: [10, 460], healthy_within_s: 240}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-30, target: all, observe_s: [10, 150], healthy_within_s: 240, settle_s: 12}
+      arguments: {fault: whole-cluster-power-cut, target: all, observe_s: [10, 150], healthy_within_s: 240, settle_s: 12}

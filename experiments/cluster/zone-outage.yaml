@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-09, target: leader, observe_s: [8, 460], healthy_within_s: 240}
+      arguments: {fault: zone-outage, target: leader, observe_s: [8, 460], healthy_within_s: 240}

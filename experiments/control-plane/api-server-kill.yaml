@@ -30,4 +30,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-11, target: any}
+      arguments: {fault: api-server-kill, target: any}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-23, target: api-server, observe_s: [5, 30]}
+      arguments: {fault: certificate-expiry, target: api-server, observe_s: [5, 30]}

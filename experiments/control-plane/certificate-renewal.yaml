@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-32, target: all, observe_s: [3, 30], healthy_within_s: 300}
+      arguments: {fault: certificate-renewal, target: all, observe_s: [3, 30], healthy_within_s: 300}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-45, target: api-servers, observe_s: [8, 8], settle_s: 12}
+      arguments: {fault: control-plane-down, target: api-servers, observe_s: [8, 8], settle_s: 12}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-31, target: follower, observe_s: [8, 30], healthy_within_s: 300}
+      arguments: {fault: control-plane-loss, target: follower, observe_s: [8, 30], healthy_within_s: 300}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-12, target: controller-manager}
+      arguments: {fault: controller-manager-kill, target: controller-manager}

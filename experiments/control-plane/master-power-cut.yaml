@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-10, target: leader, observe_s: [8, 90]}
+      arguments: {fault: master-power-cut, target: leader, observe_s: [8, 90]}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-24, target: own, observe_s: [8, 60]}
+      arguments: {fault: webhook-dead, target: own, observe_s: [8, 60]}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-16, target: follower, observe_s: [3, 15], healthy_within_s: 240}
+      arguments: {fault: etcd-full, target: follower, observe_s: [3, 15], healthy_within_s: 240}

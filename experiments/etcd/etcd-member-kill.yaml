@@ -30,4 +30,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-13, target: leader}
+      arguments: {fault: etcd-member-kill, target: leader}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-14, target: follower, observe_s: [5, 20], healthy_within_s: 240}
+      arguments: {fault: etcd-member-loss, target: follower, observe_s: [5, 20], healthy_within_s: 240}

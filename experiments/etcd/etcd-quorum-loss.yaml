@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-15, target: leader, observe_s: [7, 15], healthy_within_s: 240, settle_s: 12}
+      arguments: {fault: etcd-quorum-loss, target: leader, observe_s: [7, 15], healthy_within_s: 240, settle_s: 12}

@@ -32,4 +32,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-33, target: all, observe_s: [2, 8], healthy_within_s: 300, settle_s: 12}
+      arguments: {fault: etcd-restore, target: all, observe_s: [2, 8], healthy_within_s: 300, settle_s: 12}

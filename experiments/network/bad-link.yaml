@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-18, target: loss, observe_s: [15, 40], healthy_within_s: 60}
+      arguments: {fault: bad-link, target: loss, observe_s: [15, 40], healthy_within_s: 60}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-20, target: machine, observe_s: [6, 60], healthy_within_s: 60}
+      arguments: {fault: balancer-kill, target: machine, observe_s: [6, 60], healthy_within_s: 60}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-19, target: one}
+      arguments: {fault: coredns-kill, target: one}

@@ -24,4 +24,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-50, target: edges, observe_s: [12, 13], healthy_within_s: 30}
+      arguments: {fault: dependency-delay, target: edges, observe_s: [12, 13], healthy_within_s: 30}

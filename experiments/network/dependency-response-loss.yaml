@@ -25,4 +25,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-54, target: edges, observe_s: [12, 13], healthy_within_s: 30}
+      arguments: {fault: dependency-response-loss, target: edges, observe_s: [12, 13], healthy_within_s: 30}

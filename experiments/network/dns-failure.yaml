@@ -24,4 +24,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-53, target: all, observe_s: [35, 36], healthy_within_s: 60}
+      arguments: {fault: dns-failure, target: all, observe_s: [35, 36], healthy_within_s: 60}

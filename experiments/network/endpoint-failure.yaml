@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-28, target: refuses, observe_s: [20, 75]}
+      arguments: {fault: endpoint-failure, target: refuses, observe_s: [20, 75]}

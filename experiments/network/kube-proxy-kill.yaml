@@ -30,4 +30,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-07, target: worker}
+      arguments: {fault: kube-proxy-kill, target: worker}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-17, target: worker, observe_s: [8, 120], healthy_within_s: 60, settle_s: 12}
+      arguments: {fault: partition, target: worker, observe_s: [8, 120], healthy_within_s: 60, settle_s: 12}

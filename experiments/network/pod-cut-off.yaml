@@ -24,4 +24,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-52, target: any, observe_s: [10, 90], healthy_within_s: 360}
+      arguments: {fault: pod-cut-off, target: any, observe_s: [10, 90], healthy_within_s: 360}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-22, target: leader-ahead, observe_s: [15, 60], healthy_within_s: 60}
+      arguments: {fault: clock-skew, target: leader-ahead, observe_s: [15, 60], healthy_within_s: 60}

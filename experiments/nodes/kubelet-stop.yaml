@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-06, target: kubelet, observe_s: [15, 90]}
+      arguments: {fault: kubelet-stop, target: kubelet, observe_s: [15, 90]}

@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-08, target: worker, healthy_within_s: 240}
+      arguments: {fault: node-drain, target: worker, healthy_within_s: 240}

@@ -24,4 +24,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-03, target: kill}
+      arguments: {fault: node-pods-kill, target: kill}

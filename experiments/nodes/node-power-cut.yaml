@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-04, target: worker, observe_s: [8, 460]}
+      arguments: {fault: node-power-cut, target: worker, observe_s: [8, 460]}

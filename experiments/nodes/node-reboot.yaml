@@ -30,4 +30,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-05, target: worker, observe_s: [8, 460]}
+      arguments: {fault: node-reboot, target: worker, observe_s: [8, 460]}

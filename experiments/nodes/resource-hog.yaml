@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-21, target: cpu, observe_s: [10, 90]}
+      arguments: {fault: resource-hog, target: cpu, observe_s: [10, 90]}

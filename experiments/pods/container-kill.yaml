@@ -23,4 +23,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-02, target: any}
+      arguments: {fault: container-kill, target: any}

@@ -24,4 +24,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-44, target: deleted, observe_s: [4, 45]}
+      arguments: {fault: endpoint-loss, target: deleted, observe_s: [4, 45]}

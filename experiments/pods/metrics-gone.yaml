@@ -25,4 +25,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-25, target: metrics-server, observe_s: [20, 90]}
+      arguments: {fault: metrics-gone, target: metrics-server, observe_s: [20, 90]}

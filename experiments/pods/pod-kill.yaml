@@ -25,4 +25,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-01, target: kill}
+      arguments: {fault: pod-kill, target: kill}

@@ -24,4 +24,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-55, target: any, observe_s: [0, 360]}
+      arguments: {fault: process-kill, target: any, observe_s: [0, 360]}

@@ -24,4 +24,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-26, target: good, observe_s: [10, 120], healthy_within_s: 240}
+      arguments: {fault: rolling-update, target: good, observe_s: [10, 120], healthy_within_s: 240}

@@ -24,4 +24,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-43, target: adopted, observe_s: [3, 30]}
+      arguments: {fault: surplus-pod, target: adopted, observe_s: [3, 30]}

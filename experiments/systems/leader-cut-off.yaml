@@ -31,4 +31,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-47, target: etcd, observe_s: [10.0, 120.0]}
+      arguments: {fault: leader-cut-off, target: etcd, observe_s: [10.0, 120.0]}

@@ -24,4 +24,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-27, target: etcd, observe_s: [10.0, 120.0]}
+      arguments: {fault: leader-kill, target: etcd, observe_s: [10.0, 120.0]}

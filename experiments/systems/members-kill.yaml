@@ -24,4 +24,4 @@ method:
       type: python
       module: evenkeel.chaos.toolkit
       func: run_fault
-      arguments: {fault: F-48, target: etcd, observe_s: [10.0, 180.0]}
+      arguments: {fault: members-kill, target: etcd, observe_s: [10.0, 180.0]}

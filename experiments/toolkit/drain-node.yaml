@@ -27,4 +27,4 @@ method:  # Evenkeel chooses the victim, checks its blast radius, records the rol
       arguments: {name: '${node}', delete_pods_with_local_storage: true}
 extensions:
   - name: evenkeel
-    arguments: {fault: F-61, target: worker, healthy_within_s: 240}
+    arguments: {fault: drain-node, target: worker, healthy_within_s: 240}

@@ -27,4 +27,4 @@ method:  # Evenkeel chooses the victim, checks its blast radius, records the rol
       arguments: {ns: '${app_namespace}', name: '${app_name}', replicas: '${app_replicas}'}
 extensions:
   - name: evenkeel
-    arguments: {fault: F-62, target: one}
+    arguments: {fault: scale-down, target: one}

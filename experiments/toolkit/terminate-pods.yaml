@@ -26,4 +26,4 @@ method:  # Evenkeel chooses the victim, checks its blast radius, records the rol
       arguments: {ns: '${app_namespace}', name_pattern: '${pod_pattern}'}
 extensions:
   - name: evenkeel
-    arguments: {fault: F-60, target: one}
+    arguments: {fault: terminate-pods, target: one}

@@ -4,31 +4,21 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from functools import cache
 from pathlib import Path
 
 import msgspec
 import pytest
-import yaml
+from msgspec.structs import replace
 
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.faults import experiment
+from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.history import history_file
 from evenkeel.chaos.history.history import History
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, fake_nodes
-
-SHORT_WAITS = {
-    "observe_s": [0.8, 3],
-    "healthy_within_s": 4,
-    "settle_s": 0.2,
-    "reports_s": 0.2,
-    "baseline_s": 0.4,
-    "cooldown_s": 0.2,
-    "preflight_timeout_s": 0.2,
-}
+from tests.chaos.short_waits import SHORT_WAITS
 
 
 @pytest.fixture
@@ -45,25 +35,11 @@ def state(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return path
 
 
-@cache
-def _with_short_waits(folder: Path) -> dict[str, str]:
-    texts = {}
-    for path in folder.rglob("*.yaml"):
-        document = yaml.load(path.read_bytes(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
-        (experiment.extension(document) or document["method"][0]["provider"])["arguments"] |= SHORT_WAITS
-        texts[path.name] = json.dumps(document)  # which is YAML
-    return texts
-
-
 @pytest.fixture
-def quick(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """Return a directory with copies of the shipped experiment files that differ only in their shorter waits."""
-    folder = tmp_path / "experiments"
-    folder.mkdir()
-    for name, text in _with_short_waits(experiment.FOLDER).items():
-        (folder / name).write_text(text)
-    monkeypatch.setattr(experiment, "FOLDER", folder)
-    return folder
+def quick(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Shorten the waits of the built-in faults."""
+    default = catalogue.default_experiment
+    monkeypatch.setattr(catalogue, "default_experiment", lambda fault: replace(default(fault), **SHORT_WAITS))
 
 
 @pytest.fixture
@@ -74,7 +50,7 @@ def kubelet(api: FakeApi, tmp_path: Path) -> Iterator[FakeKubelet]:
 
 
 @pytest.fixture
-def settings(api: FakeApi, state: Path, quick: Path, tmp_path: Path) -> Iterator[Settings]:
+def settings(api: FakeApi, state: Path, quick: None, tmp_path: Path) -> Iterator[Settings]:
     """Yield settings for the fake API server, with its context named explicitly."""
     run_settings = Settings(
         cluster="kubeconfig",

@@ -16,18 +16,18 @@ from evenkeel.chaos.safety import guard
 from evenkeel.chaos.safety.journal import WATCHDOG_ROLE, Journal
 from evenkeel.chaos.safety.process import await_end
 from tests.chaos.fake_api import PODS, RUN_LEASE, WRITES, FakeApi
+from tests.chaos.short_waits import SHORTEN_WAITS
 
 ROOT = Path(__file__).resolve().parents[2]
-PROGRAM = """
-import sys
-from pathlib import Path
-from evenkeel.chaos.faults import experiment
+PROGRAM = (
+    SHORTEN_WAITS
+    + """
 from evenkeel.chaos.safety import guard
-experiment.FOLDER = Path(sys.argv.pop(1))
 guard.RESPONSE_TIMEOUT_S = 5.0
 from evenkeel.cli.prove import app
 app()
 """
+)
 KILLED = f"DELETE {PODS}/web-0"  # the request that injects the fault of the experiment pod-kill
 # A test run in the background may ignore these signals, and the subprocess would inherit that.
 RESET_SIGNALS = (
@@ -46,7 +46,6 @@ class Run:
     def __init__(
         self,
         api: FakeApi,
-        quick: Path,
         folder: Path,
         *,
         experiment: str = "pod-kill",
@@ -64,7 +63,7 @@ class Run:
         output = self.log.open("wb") if terminal is None else terminal
         self.process = subprocess.Popen(
             [
-                *(sys.executable, "-c", INTERRUPTIBLE + PROGRAM, str(quick)),
+                *(sys.executable, "-c", INTERRUPTIBLE + PROGRAM),
                 *("--fault", experiment, "--allow-disruption"),
                 *("--kubeconfig", kubeconfig or str(api.kubeconfig(folder)), "--context", "fake", "--profile", "lab"),
                 *("--app-url", f"{api.url}/orders", "--run-dir", str(run_directory or folder / "run"), *options),

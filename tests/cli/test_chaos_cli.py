@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner, Result
 
-from evenkeel.chaos.faults import experiment
 from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.rollback import rollback
 from evenkeel.chaos.safety.state import journal_path
@@ -16,12 +15,13 @@ from evenkeel.cli.main import build_app
 from tests.chaos.conftest import saved_histories_give_the_live_result  # noqa: F401 - an autouse fixture
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.safety.file_actions import remove, remove_if_gate_exists
+from tests.chaos.shipped_files import FILES
 
 pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.fixture
-def cluster_options(api: FakeApi, state: Path, quick: Path, tmp_path: Path) -> list[str]:
+def cluster_options(api: FakeApi, state: Path, quick: None, tmp_path: Path) -> list[str]:
     """Return the options that select the fake API server."""
     return [
         *("--kubeconfig", str(api.kubeconfig(tmp_path))),
@@ -48,7 +48,7 @@ def test_list_names_every_experiment_its_fault_and_its_targets() -> None:
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
-        (["prove", "--fault", "F-99"], "no experiment 'F-99'"),
+        (["prove", "--fault", "F-99"], "no fault 'F-99'"),
         (["prove", "--fault", "master-powercut"], "master-power-cut"),
         (["prove", "--fault", "F-01", "--output", "xml"], "text or json"),
         (["prove", "--fault", "F-01", "--kubeconfig", "/nowhere"], "/nowhere"),
@@ -79,7 +79,7 @@ def test_unknown_target_is_rejected_with_the_valid_targets(cluster_options: list
 
 
 def test_an_experiment_file_does_the_same_as_its_name(cluster_options: list[str]) -> None:
-    file = str(experiment.FOLDER / "pod-kill.yaml")
+    file = str(FILES["pod-kill"])
     plans = [
         evenkeel("prove", "--fault", argument, *cluster_options, "--dry-run", "--output", "json").stdout
         for argument in ("pod-kill", file)
@@ -93,7 +93,7 @@ def test_an_experiment_file_with_a_fault_that_does_not_exist_is_one_line(
     cluster_options: list[str], tmp_path: Path
 ) -> None:
     file = tmp_path / "mine.yaml"
-    file.write_text((experiment.FOLDER / "pod-kill.yaml").read_text().replace("F-01", "F-99"))
+    file.write_text(FILES["pod-kill"].read_text().replace("fault: pod-kill", "fault: F-99"))
     result = evenkeel("prove", "--fault", str(file), *cluster_options, "--dry-run")
     assert (result.exit_code, result.stderr.count("\n")) == (4, 1)
     assert "no fault 'F-99'" in result.stderr

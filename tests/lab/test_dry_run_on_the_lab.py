@@ -9,7 +9,7 @@ import pytest
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.faults import catalogue, experiment
+from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.safety.state import state_directory
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
@@ -22,7 +22,9 @@ pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
 def experiment_targets() -> list[tuple[str, str]]:
     """Every experiment with every target."""
     return [
-        (name, target) for name, one in experiment.load_all().items() for target in catalogue.fault(one.fault).targets
+        (catalogue.name_of(fault), target)
+        for fault in sorted(catalogue.all_faults().values(), key=catalogue.name_of)
+        for target in fault.targets
     ]
 
 

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.faults import experiment
 from evenkeel.lab.lab import Lab
+from tests.chaos.shipped_files import FILES
 from tests.lab import killing
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="experiments")]
@@ -30,7 +30,7 @@ def test_chaos_run_journals_the_hypothesis_before_and_after_the_fault(
         "KUBECONFIG": str(tmp_path / "missing"),  # the probes must use the lab's kubeconfig, not this one
     }
     chaos = Path(sys.executable).with_name("chaos")
-    file = experiment.FOLDER / "pods" / "pod-kill.yaml"
+    file = FILES["pod-kill"]
     command = [str(chaos), "--no-version-check", "--no-log-file", "run", str(file)]
     try:
         process = subprocess.run(

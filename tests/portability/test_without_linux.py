@@ -20,7 +20,6 @@ pytestmark = pytest.mark.integration(waits=True)
 
 
 api = watchdog_fixtures.api
-quick = watchdog_fixtures.quick
 run = watchdog_fixtures.run
 
 

@@ -147,10 +147,10 @@ def test_only_the_application_of_the_run_inherits_its_addresses_however_it_is_na
     create_service(api, "storefront")
     settings = with_policy(f"traffic: {{locustfile: front.py, host: '{api.url}'}}")
     settings = replace(settings, app="service/reference/storefront", app_expect="ok", locust_host=api.url)
-    monkeypatch.setattr(runner, "run", run := Mock(side_effect=InterruptedError))
+    monkeypatch.setattr(runner, "run_chosen", run := Mock(side_effect=InterruptedError))
     with pytest.raises(InterruptedError):
         Chaos(settings, request).assert_survives("pod-kill", app=app, locustfile="own.py")
-    used = run.call_args.args[1]
+    used = run.call_args.args[2]
     traffic = locustfile.configured(used, used.load_profile())
     assert traffic is not None
     assert {bool(value) for value in (used.app_url, used.app_expect, traffic.host)} == {inherits}

@@ -59,7 +59,7 @@ Run = Callable[..., Session]
 def run(
     api: FakeApi,
     state: Path,
-    quick: Path,
+    quick: None,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     capfd: pytest.CaptureFixture[str],

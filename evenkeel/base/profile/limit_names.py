@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Collection, Iterator, Mapping
-from functools import cache
+from collections.abc import Collection, Iterator
 
-from evenkeel.base.installation import content
+from evenkeel.base.profile.fault_ids import FAULT_IDS
 from evenkeel.base.profile.fields import Profile
 from evenkeel.base.profile.section import ProfileError
 from evenkeel.base.profile.tiers import why_without_effect
 from evenkeel.base.wording import did_you_mean, join_truncated, one_line
 
 _MAX_ERRORS = 10
-_FAULT_TAG = re.compile(r"^tags: \[(F-\d+)", re.MULTILINE)
 _OWN_FAULTS = ("custom", "patch", "observe", "signal")  # a Chaos Toolkit file, and the blocks of a test
 _PROBES = ("app", "api-read", "api-write", "dns")
 _OF_EVERY_FAULT = (*_PROBES, "*", "failed-percent", "replacement-ready")
@@ -64,13 +61,6 @@ def limits_of(test: str) -> set[str]:
     return {*_OF_EVERY_FAULT, *(name for names in own for name in names.split())}
 
 
-@cache
-def fault_ids() -> Mapping[str, str]:
-    """Return the id of each built-in fault by its name."""
-    tags = {file.stem: _FAULT_TAG.search(file.read_text()) for file in content.folder("experiments").glob("*/*.yaml")}
-    return {name: tag[1] for name, tag in tags.items() if tag}
-
-
 def _errors(profile: Profile) -> Iterator[tuple[str, str]]:
     """Yield the key and the message of each error. Only what the policy's file has is checked."""
     written = profile.source.lines
@@ -99,10 +89,10 @@ def _errors(profile: Profile) -> Iterator[tuple[str, str]]:
 
 def _unknown_fault(name: str, other_ids: Collection[str] = ()) -> str:
     """Return what is wrong with `name` as the id of a fault, or an empty string."""
-    ids = [*fault_ids().values(), *_OWN_FAULTS, *other_ids]
+    ids = [*FAULT_IDS.values(), *_OWN_FAULTS, *other_ids]
     if name in ids:
         return ""
-    if name in fault_ids():
-        return f"write {fault_ids()[name]}, which is the id of the fault {name}"
-    hint = did_you_mean(name, [*ids, *fault_ids()])
+    if name in FAULT_IDS:
+        return f"write {FAULT_IDS[name]}, which is the id of the fault {name}"
+    hint = did_you_mean(name, [*ids, *FAULT_IDS])
     return f"no fault has the id {name!r}{hint}; `evenkeel explain faults` lists them"

@@ -11,7 +11,7 @@ from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.experiment import role
 from evenkeel.chaos.experiment.steps import preparation
-from evenkeel.chaos.faults import catalogue, experiment_file
+from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.safety import preflight
 from evenkeel.chaos.safety.preflight import Refusal
@@ -75,7 +75,7 @@ def examine(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
         ],
         faults=[
             Ability(
-                name=f"{fault.id} {experiment_file.relative_path(fault).stem}",
+                name=f"{fault.id} {catalogue.name_of(fault)}",
                 title=fault.title,
                 unavailable_reason=_why_not(fault, reasons, is_managed, missing_permissions),
             )
@@ -96,7 +96,7 @@ def _examine_namespace(cluster: Cluster, distribution: str, profile: str) -> Dia
             unavailable_reason = join_truncated([refusal.observed for refusal in refusals], 1)
         faults.append(
             Ability(
-                name=f"{fault.id} {experiment_file.relative_path(fault).stem}",
+                name=f"{fault.id} {catalogue.name_of(fault)}",
                 title=fault.title,
                 unavailable_reason=unavailable_reason,
                 reason_code=ReasonCode.NONE if fault.requirements.namespaced else ReasonCode.NEEDS_CLUSTER,

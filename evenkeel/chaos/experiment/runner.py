@@ -19,11 +19,10 @@ from evenkeel.chaos.experiment.measuring import preflight
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.run import run as run_one
 from evenkeel.chaos.experiment.steps import admission, consent, injection, preparation, selection
-from evenkeel.chaos.faults import experiment
-from evenkeel.chaos.faults.catalogue import fault as find
+from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.changes.observed import ObservedChange
 from evenkeel.chaos.faults.disruption import FaultDisruption
-from evenkeel.chaos.faults.experiment import Experiment, UnknownExperimentError
+from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.files import custom
 from evenkeel.chaos.faults.requirements import Requirements
@@ -63,44 +62,25 @@ class DryRun(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def names_file(name: str) -> bool:
-    """Return whether `name` is the path of a Chaos Toolkit file, and not the name or id of a fault."""
+    """Return whether `name` is the path of a Chaos Toolkit file."""
     return Path(name).suffix in (".yaml", ".yml", ".json")
 
 
 def find_experiment(name: str, target: str = "") -> tuple[Experiment, Fault]:
-    """Return the experiment and its fault for a name, a fault id or the path of a Chaos Toolkit file.
-
-    `target` overrides the experiment's default target.
-
-    Raises:
-        UsageError: The experiment or the target is unknown, or the file is invalid.
-    """
+    """Look up a name, a fault id or the path of a Chaos Toolkit file. Raises `UsageError`."""
     try:
         if names_file(name):
             chosen, fault = custom.read(Path(name))
         else:
-            chosen = experiment.find(name)
-            fault = find(chosen.fault)
-    except (UnknownExperimentError, custom.NotAnExperimentError, OSError) as error:
+            fault = catalogue.fault(name)
+            chosen = catalogue.default_experiment(fault)
+    except (catalogue.UnknownFaultError, custom.NotAnExperimentError, OSError) as error:
         raise UsageError(str(error)) from error
     target = target or chosen.target
     if target not in fault.targets:
         choices = ", ".join(f"{name} ({description})" for name, description in fault.targets.items())
         raise UsageError(f"{chosen.name}: unknown target {target!r}; choose from {choices}")
     return msgspec.structs.replace(chosen, target=target), fault
-
-
-def experiment_of(fault: Fault) -> Experiment:
-    """Return the experiment for a fault that has no file."""
-    return Experiment(
-        name=fault.id,
-        title=fault.title.capitalize(),
-        fault=fault.id,
-        target=next(iter(fault.targets)),
-        observe_s=fault.timing.observe_s,
-        healthy_within_s=fault.timing.healthy_within_s,
-        settle_s=fault.timing.settle_s,
-    )
 
 
 def without_fault(name: str, settings: Settings, permissions: tuple[Permission, ...] = ()) -> ExperimentRun:
@@ -121,15 +101,17 @@ def without_fault(name: str, settings: Settings, permissions: tuple[Permission, 
 
 
 def run(name: str, settings: Settings, target: str = "", audits: Audits | None = None) -> Result:
-    """Run one experiment, with `audits` before and after it if they are given.
+    """Look an experiment up, and run it as `run_chosen` does."""
+    return run_chosen(*find_experiment(name, target), settings, audits)
 
-    Errors during the experiment are reported in the result's verdict and reason.
+
+def run_chosen(chosen: Experiment, fault: Fault, settings: Settings, audits: Audits | None = None) -> Result:
+    """Errors during the experiment are reported in the result's verdict and reason.
 
     Raises:
-        UsageError: The experiment or the target is unknown, or disruption is not allowed.
+        UsageError: Disruption is not allowed, or the target needs a test.
         InternalError: Evenkeel crashed. The fault was rolled back.
     """
-    chosen, fault = find_experiment(name, target)
     if not settings.allow_disruption:
         raise UsageError(DISRUPTION_NOT_ALLOWED)
     # The cluster blocks such a target, like a drain against a PodDisruptionBudget, until a test removes the obstacle.
@@ -144,13 +126,7 @@ def audits_for(settings: Settings) -> Audits:
 
 
 def plan(name: str, settings: Settings, target: str = "") -> DryRun:
-    """Return what the experiment would do, and to which object. This only reads from the cluster.
-
-    Raises:
-        UsageError: The experiment or the target is unknown.
-        ClusterError: The cluster can't be read.
-        ProfileError: The profile is invalid.
-    """
+    """Look an experiment up, and return its `dry_run`."""
     chosen, fault = find_experiment(name, target)
     return dry_run(chosen, settings, fault)
 
@@ -218,18 +194,14 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
     )
 
 
-def busiest_target(name: str, settings: Settings) -> str:
-    """Return the experiment's target that hits the most Ready pods of the application. This only reads.
-
-    The result is empty, for the default target, if no victim can be chosen: the run then reports why.
-    """
-    chosen, fault = find_experiment(name)
+def busiest_target(chosen: Experiment, fault: Fault, settings: Settings) -> str:
+    """Return the target that hits the most Ready pods of the application, or the chosen one if none has a victim."""
     context = preparation.open_run(chosen, settings, fault).context
     replicas = {}
     for target in fault.targets:
         with suppress(ClusterError):
             replicas[target] = fault.select(context, target).replicas
-    return max(replicas, key=replicas.__getitem__, default="")
+    return max(replicas, key=replicas.__getitem__, default=chosen.target)
 
 
 def settings_for(cluster: Cluster, **others: Any) -> Settings:

@@ -1,16 +1,79 @@
-"""The Chaos Toolkit file of a fault, which `python -m evenkeel.cli.generate` generates from the fault's class."""
+"""The Chaos Toolkit file of a built-in fault: writes it for experiments/, and understands a user's copy of it.
+
+Its one action calls `evenkeel.chaos.toolkit` with fields of `Experiment`. Only `chaos run` evaluates its hypothesis.
+A file in experiments/toolkit/ has an action of chaostoolkit-kubernetes instead, and those fields in an extension.
+Chaos Toolkit's runner always executes such a file, with its hypothesis.
+"""
 
 from __future__ import annotations
 
-import inspect
+import textwrap
 from collections.abc import Mapping
 from pathlib import Path
+from string import Template
 from typing import Any
 
+import msgspec
 import yaml
 
-from evenkeel.chaos.faults.experiment import Experiment, extension, to_yaml
+from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
+
+TOOLKIT = "evenkeel.chaos.toolkit"
+NODE_PROBE = "nodes-are-ready"
+_TEMPLATE = Template("""\
+title: $title
+description: >-
+$description
+tags: [$fault]
+controls:  # Checks permission, points the probes at the cluster under test, and sets the app_* variables.
+  - name: evenkeel
+    provider: {type: python, module: evenkeel.chaos.toolkit}
+steady-state-hypothesis:
+  title: $hypothesis
+  probes:
+    - type: probe
+      name: application-replicas-are-running
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.pod.probes
+        func: count_min_pods
+        arguments: {ns: "$${app_namespace}", label_selector: "$${app_selector}", min_count: "$${app_replicas}"}
+$rest""")
+_NODE_PROBE = f"""\
+    - type: probe
+      name: {NODE_PROBE}
+      tolerance: true
+      provider:
+        type: python
+        module: chaosk8s.node.probes
+        func: all_nodes_must_be_ready_to_schedule
+"""
+_CALL_OF_EVENKEEL = Template("""\
+method:
+  - type: action
+    name: $name
+    provider:
+      type: python
+      module: evenkeel.chaos.toolkit
+      func: run_fault
+      arguments: $arguments
+""")
+_ACTION = Template("""\
+method:  # Evenkeel chooses the victim, checks its blast radius, records the rollback, and then sets these variables.
+  - type: action
+    name: $name
+    provider:
+      type: python
+      module: $module
+      func: $function
+      arguments: $action_arguments
+extensions:
+  - name: evenkeel
+    arguments: $arguments
+""")
 
 
 def relative_path(fault: Fault) -> Path:
@@ -19,28 +82,61 @@ def relative_path(fault: Fault) -> Path:
     return Path(*module.split(".")).with_suffix(".yaml")
 
 
-def description(fault: Fault) -> str:
-    """Return the fault's docstring without its first line, as one paragraph."""
-    return " ".join(_docstring(fault).partition("\n")[2].split())
-
-
 def render(fault: Fault) -> str:
-    """Return the YAML text of the fault's file."""
-    experiment = Experiment(
-        name=relative_path(fault).stem,
-        title=_docstring(fault).partition("\n")[0].rstrip("."),
-        fault=fault.id,
-        target=next(iter(fault.targets)),
-        observe_s=fault.timing.observe_s,
-        healthy_within_s=fault.timing.healthy_within_s,
-        settle_s=fault.timing.settle_s,
-    )
-    return to_yaml(experiment, description(fault), fault.toolkit_action, checks_nodes=not fault.hits_only_pods)
+    """Return the YAML text of the fault's file, without the arguments that have their defaults."""
+    arguments = msgspec.to_builtins(catalogue.default_experiment(fault))
+    name, title = arguments.pop("name"), arguments.pop("title")
+    values = {"name": name, "arguments": _one_line(arguments | {"fault": name})}
+    if action := fault.toolkit_action:
+        hypothesis = "The application runs the replicas that are expected during the fault"
+        rest = _ACTION.substitute(
+            values, module=action.module, function=action.function, action_arguments=_one_line(action.arguments)
+        )
+    else:
+        hypothesis = "The application runs all of its replicas"
+        rest = _CALL_OF_EVENKEEL.substitute(values)
+        if not fault.hits_only_pods:
+            hypothesis += ", and every node is Ready"
+            rest = _NODE_PROBE + rest
+    description = textwrap.fill(catalogue.description(fault), 116, initial_indent="  ", subsequent_indent="  ")
+    return _TEMPLATE.substitute(title=title, fault=fault.id, description=description, hypothesis=hypothesis, rest=rest)
+
+
+def _one_line(arguments: Mapping[str, object]) -> str:
+    return yaml.safe_dump(arguments, default_flow_style=True, sort_keys=False, width=200).strip()
 
 
 def document(fault: Fault) -> dict[str, Any]:
-    """Return the content of the fault's file."""
+    """Return the content of the fault's file, without reading experiments/."""
     return dict(yaml.safe_load(render(fault)))
+
+
+def calls_builtin_fault(copy: Mapping[str, Any]) -> bool:
+    """Return False for a file that has only a user's own actions."""
+    providers = [activity.get("provider") or {} for activity in copy["method"]]
+    return extension(copy) is not None or any(provider.get("module") == TOOLKIT for provider in providers)
+
+
+def extension(copy: Mapping[str, Any]) -> dict[str, Any] | None:
+    """Return the extension in which a file names its fault if its method calls chaostoolkit-kubernetes."""
+    return next((entry for entry in copy.get("extensions") or () if entry["name"] == "evenkeel"), None)
+
+
+def from_document(copy: Mapping[str, Any], path: Path) -> tuple[Experiment, Fault]:
+    """Raises `ValueError` unless the file has exactly one action, with valid arguments."""
+    try:
+        [action] = copy["method"]
+        arguments = (extension(copy) or action["provider"])["arguments"]
+        return from_arguments({"name": path.stem, "title": copy["title"], **arguments})
+    except (KeyError, TypeError, ValueError) as error:  # msgspec's errors are ValueErrors
+        raise ValueError(f"{path}: not a valid experiment with one fault: {error}") from error
+
+
+def from_arguments(arguments: Mapping[str, Any]) -> tuple[Experiment, Fault]:
+    """Return what the arguments of a file's action ask for. An omitted duration is the fault's own."""
+    fault = catalogue.fault(str(arguments["fault"]))
+    defaults = msgspec.to_builtins(catalogue.default_experiment(fault))
+    return msgspec.convert({**defaults, **arguments, "fault": fault.id}, Experiment), fault
 
 
 def user_sections(copy: Mapping[str, Any], fault: Fault) -> list[str]:
@@ -55,7 +151,3 @@ def user_sections(copy: Mapping[str, Any], fault: Fault) -> list[str]:
     if extension(copy) is not None:
         sections.append("method")
     return [name for name in sections if copy.get(name) and copy[name] != generated.get(name)]
-
-
-def _docstring(fault: Fault) -> str:
-    return inspect.cleandoc(fault.__doc__ or "")

@@ -210,6 +210,19 @@ class Fault(ABC):
         return None
 
 
+def experiment_of(fault: Fault) -> Experiment:
+    """Return an experiment on the fault's first target, with the fault's id as its name."""
+    return Experiment(
+        name=fault.id,
+        title=fault.title.capitalize(),
+        fault=fault.id,
+        target=next(iter(fault.targets)),
+        observe_s=fault.timing.observe_s,
+        healthy_within_s=fault.timing.healthy_within_s,
+        settle_s=fault.timing.settle_s,
+    )
+
+
 def all_changed(before: Evidence, after: Evidence, *, to: Collection[str] = ()) -> bool:
     """Return whether every value of `before` is different in `after`. The result is False if `before` is empty.
 

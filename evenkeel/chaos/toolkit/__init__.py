@@ -20,7 +20,7 @@ from evenkeel.chaos.context.settings import Settings, from_environment
 from evenkeel.chaos.experiment.run import run
 from evenkeel.chaos.experiment.runner import DISRUPTION_NOT_ALLOWED
 from evenkeel.chaos.faults import catalogue, experiment_file
-from evenkeel.chaos.faults.experiment import TOOLKIT, Experiment, extension, find
+from evenkeel.chaos.faults.experiment_file import TOOLKIT, extension
 from evenkeel.chaos.result import FAIL, PASS
 from evenkeel.chaos.safety.cancellation import ending_with_callers
 from evenkeel.chaos.toolkit import hypothesis
@@ -69,7 +69,7 @@ def _guard_method(document: dict[str, Any]) -> None:
     """
     if (own := extension(document)) is None:
         return
-    if sections := experiment_file.user_sections(document, catalogue.fault(own["arguments"]["fault"])):
+    if sections := experiment_file.user_sections(document, catalogue.fault(str(own["arguments"]["fault"]))):
         raise ValueError(
             f"nothing was changed: this copy of a shipped experiment has its own {' and '.join(sections)}; "
             "remove its controls and extensions, fill in its variables, and run it with `evenkeel prove --fault FILE`"
@@ -101,13 +101,12 @@ def after_hypothesis_control(context: dict[str, Any]) -> None:
 
 
 def run_fault(fault: str, target: str, **durations: Any) -> dict[str, Any]:
-    """Run the fault with this id on `target`, and return the result as an entry of `experiments[]` in run.json.
+    """Run the fault with this name or id on `target`, and return the result as an entry of `experiments[]` in run.json.
 
     `durations` are further fields of `Experiment`, in seconds.
     """
-    shipped = find(fault)
-    fields = {"name": shipped.name, "title": shipped.title, "fault": fault, "target": target, **durations}
-    result = run(msgspec.convert(fields, Experiment), _settings or from_environment(), catalogue.fault(fault))
+    chosen, found = experiment_file.from_arguments({"fault": fault, "target": target, **durations})
+    result = run(chosen, _settings or from_environment(), found)
     return dict(msgspec.to_builtins(result))
 
 

@@ -12,7 +12,7 @@ from typing import Any
 
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.faults.experiment import NODE_PROBE
+from evenkeel.chaos.faults.experiment_file import NODE_PROBE
 from evenkeel.chaos.faults.toolkit.shipped import application_variables
 from evenkeel.kube import official_client
 from evenkeel.kube.rest import Rest

@@ -16,7 +16,6 @@ from tests.adversarial.watchdog import conftest as watchdog_fixtures
 from tests.chaos.run_process import ROOT
 
 api = watchdog_fixtures.api
-quick = watchdog_fixtures.quick
 run = watchdog_fixtures.run
 
 

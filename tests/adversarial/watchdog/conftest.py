@@ -13,7 +13,6 @@ from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import Run
 
 api = experiments.api
-quick = experiments.quick
 settings = experiments.settings
 state = experiments.state
 
@@ -21,12 +20,12 @@ Start = Callable[..., Run]
 
 
 @pytest.fixture
-def run(api: FakeApi, quick: Path, tmp_path: Path) -> Iterator[Start]:
+def run(api: FakeApi, tmp_path: Path) -> Iterator[Start]:
     """Yield a function that starts an experiment run. Its processes are terminated after the test."""
     runners: list[Run] = []
 
     def start(**options: Any) -> Run:
-        runners.append(Run(api, quick, tmp_path, **options))
+        runners.append(Run(api, tmp_path, **options))
         return runners[-1]
 
     yield start

@@ -14,7 +14,7 @@ from tests.chaos.run_process import ROOT
 pytestmark = pytest.mark.integration(waits=True)
 
 
-FOLDERS = ("evenkeel", "experiments", "fixtures", "reports")
+FOLDERS = ("evenkeel", "fixtures", "reports")
 
 
 def test_watchdog_rolls_back_after_the_checkout_is_deleted(run: Start, api: FakeApi, tmp_path: Path) -> None:

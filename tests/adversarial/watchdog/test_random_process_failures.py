@@ -64,11 +64,11 @@ def disrupt(runner: Run, disruption: Disruption) -> None:
             victim.send_signal(signal.SIGCONT)
 
 
-def assert_invariants(quick: Path, experiment: str, outage_s: float, disruptions: list[Disruption]) -> None:
+def assert_invariants(experiment: str, outage_s: float, disruptions: list[Disruption]) -> None:
     """Run the experiment with the given disruptions, and assert the invariants in the module docstring."""
     with FakeApi() as api, tempfile.TemporaryDirectory() as folder:
         api.app_outage_s = outage_s
-        runner = Run(api, quick, Path(folder), experiment=experiment, watchdog_timeout_s=WATCHDOG_TIMEOUT_S)
+        runner = Run(api, Path(folder), experiment=experiment, watchdog_timeout_s=WATCHDOG_TIMEOUT_S)
         try:
             while not runner.faults() and runner.process.poll() is None:
                 time.sleep(0.002)
@@ -113,14 +113,14 @@ def with_examples(count: int, *, randomize: bool) -> Callable[[Callable[..., Non
 
 @with_examples(6, randomize=False)
 def test_random_process_failures_cause_no_false_pass_or_leftover(
-    quick: Path, experiment: str, outage_s: float, disruptions: list[Disruption]
+    experiment: str, outage_s: float, disruptions: list[Disruption]
 ) -> None:
-    assert_invariants(quick, experiment, outage_s, disruptions)
+    assert_invariants(experiment, outage_s, disruptions)
 
 
 @pytest.mark.nightly(part="standalone")
 @with_examples(60, randomize=True)
 def test_many_random_process_failures_cause_no_false_pass_or_leftover(
-    quick: Path, experiment: str, outage_s: float, disruptions: list[Disruption]
+    experiment: str, outage_s: float, disruptions: list[Disruption]
 ) -> None:
-    assert_invariants(quick, experiment, outage_s, disruptions)
+    assert_invariants(experiment, outage_s, disruptions)

@@ -10,7 +10,8 @@ import pytest
 from evenkeel.audit import selectors, suites
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile import ProfileError, limit_names, stock
-from evenkeel.chaos.faults.catalogue import all_faults
+from evenkeel.base.profile.fault_ids import FAULT_IDS
+from evenkeel.chaos.faults.catalogue import all_faults, name_of
 from evenkeel.chaos.faults.fault_checks import Eventually
 from evenkeel.chaos.load.catalogue import all_scenarios
 from evenkeel.kube.clusters.detection import select_profile
@@ -53,7 +54,7 @@ def test_an_unknown_fault_or_limit_is_refused_with_its_line_and_the_nearest_name
 
 
 def test_every_fault_load_test_and_built_in_limit_is_known():
-    assert set(limit_names.fault_ids().values()) == set(all_faults())
+    assert {name_of(fault): fault.id for fault in all_faults().values()} == FAULT_IDS
     used = [profiles.load(name).budgets for name in profiles.built_in_names()] + [stock.RECOVERY_LIMITS_S]
     used += [
         {name: [check.objective]} for name, f in all_faults().items() for check in f.checks if type(check) is Eventually

@@ -184,7 +184,9 @@ def test_an_unknown_operator_is_healthy_only_with_all_its_pods(api: FakeApi, set
         api.objects[f"/api/v1/namespaces/shop/pods/{name}"]["metadata"]["annotations"] = {
             "evenkeel.dev/state": "replicated"
         }
-    found = aiming.arguments("pod-kill", settings, on="pod/shop/db-1", app=None, target="", run_names_app=False)
+    found = aiming.arguments(
+        *runner.find_experiment("pod-kill"), settings, on="pod/shop/db-1", app=None, target="", run_names_app=False
+    )
     run = open_run(replace(settings, **found), "pod-kill", found["on"])
     assert (refused_objects(run), run.context.health_problems()) == ([], [])
     del api.objects["/api/v1/namespaces/shop/pods/db-1"]
@@ -212,14 +214,14 @@ def test_a_block_on_a_node_needs_no_application(api: FakeApi, chaos: Chaos) -> N
 
 
 def test_only_faults_that_do_not_use_the_default_application_go_without_it(settings: Settings) -> None:
-    assert aiming.without_unneeded_application("master-power-cut", "", settings).applications == ()
-    assert aiming.without_unneeded_application("zone-outage", "", settings) == settings
+    assert aiming.without_unneeded_application(*runner.find_experiment("master-power-cut"), settings).applications == ()
+    assert aiming.without_unneeded_application(*runner.find_experiment("zone-outage"), settings) == settings
     probed = replace(settings, stop_after_outage=5)
-    assert aiming.without_unneeded_application("master-power-cut", "", probed) == probed
+    assert aiming.without_unneeded_application(*runner.find_experiment("master-power-cut"), probed) == probed
 
 
 def test_a_zone_outage_hits_the_busiest_zone_by_default(settings: Settings) -> None:
-    assert aiming.default_target("zone-outage", settings) == "follower"
+    assert aiming.with_default_target(*runner.find_experiment("zone-outage"), settings).target == "follower"
 
 
 def test_a_plan_aims_at_all_workloads_of_a_fault(settings: Settings) -> None:

@@ -8,6 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import selection
 from evenkeel.testing import Chaos, PodSelector, aiming, all_pods, one_pod
@@ -55,7 +56,7 @@ def add_pod(api: FakeApi, name: str, owner: str = "", namespace: str = "referenc
 
 
 def aimed(settings: Settings, on: PodSelector, fault: str = "pod-kill", app: str | None = None) -> ExperimentRun:
-    found = aiming.arguments(fault, settings, on=on, app=app, target="", run_names_app=False)
+    found = aiming.arguments(*runner.find_experiment(fault), settings, on=on, app=app, target="", run_names_app=False)
     return open_run(replace(settings, **found), fault, found["on"])
 
 

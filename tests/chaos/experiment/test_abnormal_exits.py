@@ -19,11 +19,11 @@ pytestmark = pytest.mark.integration(waits=True)
 
 
 @pytest.fixture
-def start_run(api: FakeApi, quick: Path, tmp_path: Path) -> Iterator[Callable[..., Run]]:
+def start_run(api: FakeApi, tmp_path: Path) -> Iterator[Callable[..., Run]]:
     runs: list[Run] = []
 
     def start(run_directory: Path | None = None, terminal: int | None = None) -> Run:
-        runs.append(Run(api, quick, tmp_path, run_directory=run_directory, terminal=terminal))
+        runs.append(Run(api, tmp_path, run_directory=run_directory, terminal=terminal))
         return runs[-1]
 
     yield start

@@ -31,7 +31,7 @@ def run(
     api: FakeApi,
     other: FakeApi,
     state: Path,
-    quick: Path,
+    quick: None,
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],

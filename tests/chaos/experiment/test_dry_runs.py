@@ -9,7 +9,7 @@ import pytest
 
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.faults import catalogue, experiment
+from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.safety.state import journal_paths
 from tests.chaos.fake_api import FakeApi
 
@@ -17,7 +17,7 @@ pytestmark = pytest.mark.integration
 
 
 EXPERIMENT_TARGETS = [
-    (name, target) for name, spec in experiment.load_all().items() for target in catalogue.fault(spec.fault).targets
+    (catalogue.name_of(fault), target) for fault in catalogue.all_faults().values() for target in fault.targets
 ]
 
 

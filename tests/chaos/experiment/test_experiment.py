@@ -280,9 +280,9 @@ def test_the_result_has_the_shape_of_run_json(settings: Settings) -> None:
     assert msgspec.to_builtins(experiment).keys() >= document.keys()
 
 
-def test_pod_fault_does_not_import_the_official_kubernetes_client(api: FakeApi, quick: Path, tmp_path: Path) -> None:
+def test_pod_fault_does_not_import_the_official_kubernetes_client(api: FakeApi, tmp_path: Path) -> None:
     """Importing the official client takes longer than reading a small cluster."""
-    run = Run(api, quick, tmp_path, environment={"PYTHONPROFILEIMPORTTIME": "1"})
+    run = Run(api, tmp_path, environment={"PYTHONPROFILEIMPORTTIME": "1"})
     try:
         run.wait_for_injection()
     finally:

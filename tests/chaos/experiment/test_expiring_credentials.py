@@ -109,11 +109,11 @@ def test_a_plugin_that_the_watchdog_could_not_run_refuses_the_fault(
 
 
 def test_the_watchdog_rolls_back_with_merged_files_and_a_plugin_with_relative_arguments(
-    api: FakeApi, settings: Settings, plugin: Plugin, quick: Path, tmp_path: Path
+    api: FakeApi, settings: Settings, plugin: Plugin, tmp_path: Path
 ) -> None:
     use_exec_plugin(api, settings, {**plugin.config, "command": "cat", "args": [plugin.output.name]})
     (tmp_path / "empty").touch()
-    run = Run(api, quick, tmp_path, kubeconfig="empty:kubeconfig", directory=tmp_path)
+    run = Run(api, tmp_path, kubeconfig="empty:kubeconfig", directory=tmp_path)
     try:
         run.wait_for_injection()
         run.process.kill()

@@ -19,9 +19,9 @@ from evenkeel.chaos.experiment.steps import unaccepted_outage
 from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.result import Result, parse_timestamp
+from evenkeel.chaos.result_text import result_text
 from evenkeel.chaos.safety.monitor import Monitor, StopCondition, Stopped
 from evenkeel.cli import prove
-from evenkeel.cli.chaos_text import result_text
 from tests.chaos.fake_api import FakeApi
 from tests.kube.prometheus.server import serving
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import inspect
-import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -51,11 +50,9 @@ class PodDelete(Fault):
 '''
 PROGRAM = """
 import sys
-from evenkeel.chaos.faults import experiment
 from evenkeel.chaos import faults
 from pathlib import Path
 faults.__path__.append(sys.argv.pop(1))
-experiment.FOLDER = Path(sys.argv.pop(1))
 from evenkeel.cli import generate, main
 generate.write_files(Path(sys.argv[2])) if sys.argv[1] == "generate" else main.main()
 """
@@ -80,17 +77,16 @@ def test_faults_share_behavior_by_composition_and_define_only_the_methods_of_the
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
-def test_new_fault_needs_only_one_class(api: FakeApi, state: Path, quick: Path, tmp_path: Path) -> None:
+def test_new_fault_needs_only_one_class(api: FakeApi, state: Path, tmp_path: Path) -> None:
     (tmp_path / "faults").mkdir()
     (tmp_path / "faults" / "pod_delete.py").write_text(FAULT)
 
     def evenkeel(*arguments: str) -> subprocess.CompletedProcess[str]:
-        command = [sys.executable, "-c", PROGRAM, str(tmp_path / "faults"), str(quick), *arguments]
+        command = [sys.executable, "-c", PROGRAM, str(tmp_path / "faults"), *arguments]
         return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=False, timeout=120)
 
     assert evenkeel("generate", str(tmp_path / "generated")).returncode == 0
-    shutil.copy(tmp_path / "generated/experiments/pod-delete.yaml", quick)
-    assert "fault: F-99, target: any" in (quick / "pod-delete.yaml").read_text()
+    assert "fault: pod-delete, target: any" in (tmp_path / "generated/experiments/pod-delete.yaml").read_text()
     assert "## F-99 pod-delete" in (tmp_path / "generated/docs/reference/faults.md").read_text()
     assert "pods" in evenkeel("cluster", "role", "--fault", "F-99").stdout
     cluster_options = ("--kubeconfig", str(api.kubeconfig(tmp_path)), "--context", "fake", "--profile", "lab")

@@ -9,7 +9,7 @@ import pytest
 
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.faults import catalogue, experiment
+from evenkeel.chaos.faults import catalogue
 from tests.chaos.fake_api import PODS, FakeApi, kube_proxy
 
 pytestmark = pytest.mark.integration(waits=True)
@@ -20,13 +20,11 @@ SYSTEM_PODS = "/api/v1/namespaces/kube-system/pods"
 
 def experiments_with_capabilities() -> list[str]:
     """Return the experiments whose fault needs more than the API."""
-    return [
-        name for name, spec in experiment.load_all().items() if catalogue.fault(spec.fault).requirements.capabilities
-    ]
+    return [catalogue.name_of(fault) for fault in catalogue.all_faults().values() if fault.requirements.capabilities]
 
 
-def test_every_fault_has_an_experiment_of_its_own() -> None:
-    assert sorted(spec.fault for spec in experiment.load_all().values()) == list(catalogue.all_faults())
+def test_every_fault_has_a_name_of_its_own() -> None:
+    assert all(catalogue.fault(catalogue.name_of(fault)) is fault for fault in catalogue.all_faults().values())
 
 
 @pytest.mark.parametrize("name", experiments_with_capabilities())

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from evenkeel.chaos.faults import catalogue, elections, experiment_file
+from evenkeel.chaos.faults import catalogue, elections
 from evenkeel.chaos.faults.control_plane.api_server_kill import ApiServerKill
 from evenkeel.chaos.faults.control_plane.controller_manager_kill import ControllerManagerKill
 from evenkeel.chaos.faults.control_plane.master_power_cut import ControlPlanePowerCut
@@ -28,12 +28,12 @@ def test_every_fault_is_found_by_its_id_and_says_what_it_needs() -> None:
         assert fault.id == id_
         assert fault.title
         assert fault.targets
-        assert experiment_file.description(fault)
+        assert catalogue.description(fault)
 
 
-def test_unknown_fault_is_rejected_with_the_known_ids() -> None:
-    with pytest.raises(KeyError, match="F-10"):
-        catalogue.fault("F-99")
+def test_unknown_fault_is_rejected_with_the_nearest_name() -> None:
+    with pytest.raises(catalogue.UnknownFaultError, match=r"pod-kill.*evenkeel explain faults"):
+        catalogue.fault("pod-kil")
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.faults import catalogue, experiment
+from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.testing import Chaos
@@ -20,7 +20,7 @@ EVENTS = {
 
 def test_every_fault_with_a_rollback_is_an_event_or_can_tell_whether_it_lasts() -> None:
     unchecked = {
-        experiment.find(fault.id).name
+        catalogue.name_of(fault)
         for fault in catalogue.all_faults().values()
         if type(fault).rollback is not Fault.rollback and fault.persistence is None
     }

@@ -80,7 +80,7 @@ def server() -> Iterator[ApiServer]:
 
 @pytest.fixture
 def deploy(
-    server: ApiServer, state: Path, quick: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    server: ApiServer, state: Path, quick: None, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> Iterator[Deploy]:
     """Yield a function that creates a workload with three pods, and returns the settings for it."""
     monkeypatch.setattr(canary, "HEALTHY_S", 0)

@@ -14,7 +14,7 @@ from evenkeel.base.result.plan import Stage
 from evenkeel.chaos.context import container_starts
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults import experiment
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.prove.run import starts
 from evenkeel.chaos.result import timestamp
 from evenkeel.kube.objects.pod import Pod
@@ -88,7 +88,7 @@ def test_a_new_pod_has_started_once_its_own_code_runs(api, context, statuses, ha
 
 def test_the_time_until_a_pod_starts_is_added_to_that_for_its_recovery(api, context, quick):
     make_new(api, containerStatuses=PULLING)
-    kill = experiment.find("pod-kill")
+    kill = runner.find_experiment("pod-kill")[0]
     run = Mock(context=context, experiment=kill, victim=Mock(uids=()))
     run.times.injection_finished = time.monotonic()
     threading.Timer(0.3, make_new, [api], {"containerStatuses": RUNNING}).start()

@@ -12,14 +12,15 @@ from typing import Any
 import pytest
 
 from evenkeel.chaos.context.settings import Settings
+from tests.chaos.short_waits import SHORTEN_WAITS
 
-PROJECT = """
-import pathlib, signal, pytest
+PROJECT = (
+    SHORTEN_WAITS
+    + """
+import signal, pytest
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.faults import experiment
 from evenkeel.chaos.result import Result
 
-experiment.FOLDER = pathlib.Path("experiments").absolute()
 
 @pytest.fixture
 def chaos():
@@ -29,6 +30,7 @@ def chaos():
 def audits():
     raise RuntimeError
 """
+)
 LONG_OUTAGE = """
 from evenkeel.chaos.result import Check, Target
 

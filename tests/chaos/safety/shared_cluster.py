@@ -35,6 +35,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.steps import preparation
+from evenkeel.chaos.faults.fault import experiment_of
 from evenkeel.chaos.faults.changes.patch import NamedObject, Patch
 from evenkeel.chaos.safety import lease
 from evenkeel.kube.rest import Rest
@@ -45,7 +46,7 @@ if change == "endpoint":
     cluster = settings.open_cluster()
     service = NamedObject.find(Rest.for_cluster(cluster), f"service/{settings.app}", "")
     fault = Patch(service, {"spec": {"selector": {"evenkeel.dev/away": "true"}}}, cluster.confined_to)
-    experiment = runner.experiment_of(fault)
+    experiment = experiment_of(fault)
 else:
     name, target = {"cordon": ("node-drain", ""), "rollout": ("rolling-update", "bad")}[change]
     experiment, fault = runner.find_experiment(name, target)

@@ -19,6 +19,8 @@ from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.safety.journal import Journal
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import KILLED, ROOT
+from tests.chaos.shipped_files import quick_copy
+from tests.chaos.short_waits import SHORTEN_WAITS
 
 pytestmark = pytest.mark.integration(waits=True)
 
@@ -35,14 +37,13 @@ with cancellation.ending_with_callers(), interrupt.collected_signals() as signal
     time.sleep(8 * cancellation.POLL_INTERVAL_S)
 Path("signals").write_text(str(len(signals)))
 """
-COMMAND_LINE = """
-import sys
-from pathlib import Path
-from evenkeel.chaos.faults import experiment
+COMMAND_LINE = (
+    SHORTEN_WAITS
+    + """
 from evenkeel.cli.main import main
-experiment.FOLDER = Path(sys.argv.pop(1))
 main()
 """
+)
 TESTS = """
 import time
 from pathlib import Path
@@ -175,28 +176,28 @@ def cancel_during(job: Job, api: FakeApi, request: str) -> threading.Event:
     return noticed
 
 
-def test_cancelled_prove_injects_no_further_fault(job, api, quick):
+def test_cancelled_prove_injects_no_further_fault(job, api):
     noticed = cancel_during(job, api, KILLED)
     faults = ("--fault=pod-kill", "--fault=node-drain", f"--app-url={api.url}/orders", "--run-dir=run")
-    job.start(python("-c", COMMAND_LINE, quick, "prove", *faults, *cluster_options(api, job.folder)))
+    job.start(python("-c", COMMAND_LINE, "prove", *faults, *cluster_options(api, job.folder)))
     job.wait_for(lambda: noticed.is_set() and not job.processes())
     assert not [request for request in api.changed if "/nodes/" in request]
     assert job.is_rolled_back()
 
 
-def test_cancelled_run_does_not_go_on_to_its_faults(job, api, quick):
+def test_cancelled_run_does_not_go_on_to_its_faults(job, api):
     noticed = cancel_during(job, api, "GET /api/v1/nodes")
     options = ("--cluster=kubeconfig", "--run-dir=run", *cluster_options(api, job.folder))
-    job.start(python("-c", COMMAND_LINE, quick, "run", *options))
+    job.start(python("-c", COMMAND_LINE, "run", *options))
     job.wait_for(lambda: noticed.is_set() and not job.processes())
     assert not api.changed
 
 
-def test_cancelled_chaos_run_is_interrupted_and_rolled_back(job, api, quick):
+def test_cancelled_chaos_run_is_interrupted_and_rolled_back(job, api):
     noticed = cancel_during(job, api, KILLED)
     chaos = Path(sys.executable).with_name("chaos")
     job.start(
-        f"{chaos} --no-version-check --no-log-file run {quick / 'pod-kill.yaml'}",
+        f"{chaos} --no-version-check --no-log-file run {quick_copy('pod-kill', job.folder)}",
         KUBECONFIG=str(api.kubeconfig(job.folder)),
         EVENKEEL_CONTEXT="fake",
         EVENKEEL_PROFILE="lab",

@@ -15,11 +15,13 @@ import pytest
 import yaml
 from chaoslib.experiment import ensure_experiment_is_valid
 
-from evenkeel.chaos.faults import catalogue, experiment
+from evenkeel.chaos.faults import catalogue
+from evenkeel.chaos.faults.files import custom
 from evenkeel.chaos.faults.toolkit.shipped import format_selector
 from evenkeel.chaos.safety.journal import Journal
 from evenkeel.kube.objects.pod import LabelSelector, Requirement
 from tests.chaos.fake_api import PODS, RUN_LEASE, TEMPLATE, WRITES, FakeApi, pod
+from tests.chaos.shipped_files import FILES, quick_copy
 
 pytestmark = pytest.mark.integration(waits=True)
 
@@ -28,18 +30,19 @@ ROOT = Path(__file__).resolve().parents[3]
 CHAOS = Path(sys.executable).with_name("chaos")
 
 
-@pytest.mark.parametrize("path", sorted(experiment.FOLDER.rglob("*.yaml")), ids=lambda p: p.stem)
+@pytest.mark.parametrize("path", FILES.values(), ids=lambda p: p.stem)
 def test_every_experiment_file_is_short_and_valid_and_has_a_known_target(path: Path) -> None:
     before, _, rest = path.read_text().partition("steady-state-hypothesis:\n")
     probes, method, after = rest.partition("method:\n")
-    fault = catalogue.fault(experiment.read(path).fault)
+    parsed, fault = custom.read(path)
     assert (probes + after).count("module: chaosk8s.") == (
         1 if fault.hits_only_pods and not fault.toolkit_action else 2
     )
     assert len((before + method + after).splitlines()) <= 20
     ensure_experiment_is_valid(yaml.safe_load(path.read_text()))
-    parsed = experiment.read(path)
-    assert parsed.target in catalogue.fault(parsed.fault).targets
+    assert parsed.target in fault.targets
+    assert parsed == catalogue.default_experiment(fault)
+    assert f"{{fault: {path.stem}, " in rest
 
 
 class ChaosRun:
@@ -98,12 +101,12 @@ class ChaosRun:
 
 
 @pytest.fixture
-def chaos_run(api: FakeApi, quick: Path, state: Path, tmp_path: Path) -> Iterator[type[ChaosRun]]:
+def chaos_run(api: FakeApi, state: Path, tmp_path: Path) -> Iterator[type[ChaosRun]]:
     runs: list[ChaosRun] = []
 
     class TrackedRun(ChaosRun):
         def __init__(self, name: str = "pod-kill", allowed: bool = True, **variables: str) -> None:
-            super().__init__(api, quick / f"{name}.yaml", tmp_path, state, allowed, **variables)
+            super().__init__(api, quick_copy(name, tmp_path), tmp_path, state, allowed, **variables)
             runs.append(self)
 
     yield TrackedRun  # type: ignore[misc]

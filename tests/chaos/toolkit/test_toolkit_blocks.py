@@ -23,10 +23,10 @@ from evenkeel.chaos.safety.journal import Journal
 from evenkeel.chaos.safety.process import Process, await_end
 from evenkeel.chaos.safety.state import journal_paths
 from evenkeel.testing import Chaos
-from tests.chaos.conftest import SHORT_WAITS
 from tests.chaos.fake_api import PODS, WEB, FakeApi
 from tests.chaos.own_files import hypothesis, python, shell, with_disposable_data, write
 from tests.chaos.run_process import ROOT
+from tests.chaos.short_waits import SHORT_WAITS
 
 pytestmark = pytest.mark.integration(waits=True)
 

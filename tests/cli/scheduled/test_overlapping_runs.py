@@ -23,9 +23,9 @@ DISRUPTIVE_COMMANDS = {
 
 
 @pytest.fixture
-def first(api: FakeApi, quick: Path, tmp_path: Path) -> Iterator[Run]:
+def first(api: FakeApi, tmp_path: Path) -> Iterator[Run]:
     """A night with more faults than there is time for."""
-    night = Run(api, quick, tmp_path, options=["--fault=pod-kill"] * 50)
+    night = Run(api, tmp_path, options=["--fault=pod-kill"] * 50)
     night.wait_for_injection()
     yield night
     night.close()

@@ -19,7 +19,7 @@ from urllib.parse import parse_qsl
 
 import msgspec
 
-from evenkeel.chaos.faults.experiment import TOOLKIT
+from evenkeel.chaos.faults.experiment_file import TOOLKIT
 from evenkeel.chaos.faults.files import commands
 from evenkeel.chaos.faults.files.commands import ALL_NAMESPACES, CLUSTER_OPTIONS, EVICTION, FORCE_DELETION, NAMESPACE
 

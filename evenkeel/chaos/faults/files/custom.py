@@ -18,9 +18,9 @@ import msgspec
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.inputs import bounded_yaml
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.faults import catalogue, experiment_file
+from evenkeel.chaos.faults import experiment_file
 from evenkeel.chaos.faults.disruption import FaultDisruption, all_pods_in
-from evenkeel.chaos.faults.experiment import Experiment, calls_builtin_fault, from_document
+from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing
 from evenkeel.chaos.faults.fault_checks import Ending
 from evenkeel.chaos.faults.files import activities, checked_pods, evidence, execution, lasting, victims
@@ -80,7 +80,7 @@ def read(path: Path) -> tuple[Experiment, Fault]:
     try:
         document = bounded_yaml.load_file(path)
         activities.validate(document)
-        if not calls_builtin_fault(document):
+        if not experiment_file.calls_builtin_fault(document):
             experiment = Experiment(name=path.stem, title=str(document["title"]), fault=FAULT_ID, target="file")
             return experiment, Custom(document, path)
     except OSError:
@@ -89,10 +89,9 @@ def read(path: Path) -> tuple[Experiment, Fault]:
         problem = f"{error} is missing" if isinstance(error, KeyError) else redact.message(str(error))
         raise NotAnExperimentError(f"{path} is not a valid Chaos Toolkit experiment: {problem}") from error
     try:
-        experiment = from_document(document, path)
-        fault = catalogue.fault(experiment.fault)
-    except (ValueError, KeyError) as error:
-        raise NotAnExperimentError(str(error.args[0])) from error
+        experiment, fault = experiment_file.from_document(document, path)
+    except ValueError as error:
+        raise NotAnExperimentError(str(error)) from error
     if sections := experiment_file.user_sections(document, fault):
         advice = (
             "remove its controls and extensions and fill in its variables"

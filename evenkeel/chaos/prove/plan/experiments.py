@@ -20,7 +20,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults.changes.patch import NamedObject, Patch
 from evenkeel.chaos.faults.experiment import Experiment
-from evenkeel.chaos.faults.fault import Fault
+from evenkeel.chaos.faults.fault import Fault, experiment_of
 from evenkeel.chaos.faults.network.edge_resolution import is_ip_address
 from evenkeel.chaos.prove.plan import durations
 from evenkeel.chaos.prove.plan.durations import RESPOND_WITHIN_S
@@ -163,7 +163,7 @@ def _without_endpoints(application: Application, service: str, settings: Setting
         NamedObject.find(Rest.for_cluster(cluster), f"service/{service}", ""), NO_ENDPOINTS, cluster.confined_to
     )
     [app] = [candidate.app for candidate in application.services.values() if service in candidate.aliases]
-    return Prepared(runner.experiment_of(fault), replace(settings, app=(app,)), fault)
+    return Prepared(experiment_of(fault), replace(settings, app=(app,)), fault)
 
 
 def _timed(experiment: Experiment, planned: PlannedFault, settings: Settings, remaining_s: float) -> Experiment:

@@ -29,8 +29,8 @@ from evenkeel.chaos.experiment.run import run
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.result import Result, parse_timestamp
+from evenkeel.chaos.result_text import result_text
 from evenkeel.chaos.safety import records
-from evenkeel.cli.chaos_text import result_text
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.report import origin
 from evenkeel.report.services import policy_advice

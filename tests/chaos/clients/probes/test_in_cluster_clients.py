@@ -110,9 +110,9 @@ def test_nothing_is_changed_if_the_prober_cannot_be_built(
 
 
 def test_a_run_that_was_killed_leaves_no_pod(
-    api: FakeApi, settings: Settings, kubelet: FakeKubelet, quick: Path, tmp_path: Path
+    api: FakeApi, settings: Settings, kubelet: FakeKubelet, tmp_path: Path
 ) -> None:
-    run = Run(api, quick, tmp_path, options=["--policy", settings.policy])
+    run = Run(api, tmp_path, options=["--policy", settings.policy])
     try:
         run.wait_for_injection()
         assert api.list_objects(OWN_PODS)

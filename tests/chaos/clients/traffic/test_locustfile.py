@@ -22,8 +22,8 @@ from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import Check, Target, timestamp
+from evenkeel.chaos.result_text import result_text
 from evenkeel.cli import prove
-from evenkeel.cli.chaos_text import result_text
 from tests.chaos.clients.traffic.shop import LOCUSTFILE, Shop, write_locustfile
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import KILLED

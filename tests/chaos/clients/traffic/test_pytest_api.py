@@ -20,21 +20,22 @@ from evenkeel.chaos.clients.traffic.locustfile import SCRIPT
 from tests.chaos.clients.traffic.shop import Shop, write_locustfile
 from tests.chaos.fake_api import RUN_LEASE, FakeApi
 from tests.chaos.run_process import INTERRUPTIBLE, ROOT, RUN_OBJECT_PATHS
+from tests.chaos.short_waits import SHORTEN_WAITS
 
 pytestmark = pytest.mark.integration(waits=True)
 
 EXAMPLE = ROOT / "examples" / "pytest"
-PROGRAM = """
+PROGRAM = (
+    SHORTEN_WAITS
+    + """
 import sys, pytest
-from pathlib import Path
-from evenkeel.chaos.faults import experiment
 from evenkeel.chaos.history import locust_recording as recording
 from evenkeel.chaos.clients.traffic import user_traffic
-experiment.FOLDER = Path(sys.argv.pop(1))
 user_traffic.MIN_BASELINE_S = 0.5
 recording.MAX_TIMER_LAG_S = 60
 sys.exit(pytest.main(sys.argv[1:]))
 """
+)
 DRAIN = """
 import signal, time, pytest
 from pathlib import Path
@@ -65,7 +66,7 @@ def project(tmp_path: Path) -> Path:
 
 
 @pytest.fixture
-def start(project: Path, api: FakeApi, shop: Shop, quick: Path, state: Path) -> Iterator[Start]:
+def start(project: Path, api: FakeApi, shop: Shop, state: Path) -> Iterator[Start]:
     processes: list[subprocess.Popen[str]] = []
     policy = project / "policy.yaml"
     policy.write_text("extends: lab\nbudgets: {F-01: {app: 5}}\n")
@@ -74,7 +75,7 @@ def start(project: Path, api: FakeApi, shop: Shop, quick: Path, state: Path) -> 
 
     def start_pytest(tests: str, *options: str) -> subprocess.Popen[str]:
         (project / "test_it.py").write_text(tests)
-        command = [sys.executable, "-c", INTERRUPTIBLE + PROGRAM, str(quick), "test_it.py", "-rs"]
+        command = [sys.executable, "-c", INTERRUPTIBLE + PROGRAM, "test_it.py", "-rs"]
         environment = {**os.environ, "PYTHONPATH": str(ROOT)}
         output = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
         processes.append(
