@@ -162,7 +162,7 @@ def _measure_once(
     for _ in range(START_ATTEMPTS):
         testbed.restore()
         client = connect(testbed.lab)
-        _save(live.read(client, discovery.read_facts(testbed.lab, client), evidence=False), file)
+        _save(live.read(client, discovery.read_facts(testbed.lab, client)), file)
         estimated = estimate(saved.load(file))  # as `--of` does
         victim = select_victim(scenario, estimated, testbed, results)
         if victim is None:

@@ -99,9 +99,10 @@ class Connection:
 
     def read(self, *, evidence: bool = True) -> Snapshot:
         """Read the cluster's objects, which takes seconds. `evidence` adds what is not an object, as etcd's status."""
+        from evenkeel.audit.collectors import COLLECTORS
         from evenkeel.kube.snapshot import live  # imported late: the cluster clients load slowly
 
-        return live.read(self.client, self.facts, evidence=evidence)
+        return live.read(self.client, self.facts, collectors=COLLECTORS if evidence else None)
 
 
 @dataclass
@@ -385,8 +386,8 @@ def with_peak_usage(snapshot: Snapshot, profile: Profile, client: Client) -> Sna
     """Add the peaks of CPU usage that the policy's Prometheus shows, if there is one."""
     if not profile.prometheus.url:
         return snapshot
-    from evenkeel.kube.prometheus.client import Prometheus
-    from evenkeel.kube.snapshot import cpu_usage
+    from evenkeel.prometheus import cpu_usage
+    from evenkeel.prometheus.client import Prometheus
 
     connect_server = partial(Prometheus, profile.prometheus, client, cpu_usage.PEAK_TIMEOUT_S)
     return snapshot.with_usage(cpu_usage.weekly_peaks(snapshot, connect_server))
@@ -396,8 +397,8 @@ def _with_observations(snapshot: Snapshot, profile: Profile, client: Client) -> 
     """Add the dependencies that the policy's Prometheus shows, if there is one."""
     if not profile.prometheus.url:
         return snapshot
-    from evenkeel.kube.prometheus.client import Prometheus
     from evenkeel.model.dependencies.observation import observe_dependencies
+    from evenkeel.prometheus.client import Prometheus
 
     return snapshot.with_observations(observe_dependencies(snapshot, lambda: Prometheus(profile.prometheus, client)))
 

@@ -180,7 +180,7 @@ class AuditSession:
 
         Servers that only the profile or the provider names are not checked, so the run can start while they are down.
         """
-        from evenkeel.kube.prometheus import config_check
+        from evenkeel.prometheus import config_check
 
         client = self.input.connection.client if self.input.connection is not None else None
         try:

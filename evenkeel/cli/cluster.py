@@ -67,9 +67,10 @@ def save(
     Of these, only numbers, object names and the keywords that controls look for are kept.
     """
     from evenkeel.audit import keywords
+    from evenkeel.audit.collectors import COLLECTORS
     from evenkeel.audit.opening import InputError, InputOptions, connect, read_policy, with_peak_usage
     from evenkeel.kube.clusters.cluster import ClusterError
-    from evenkeel.kube.snapshot import evidence, saved
+    from evenkeel.kube.snapshot import saved
     from evenkeel.model.dependencies.graph import detect_graph
 
     with exit_on_error(InputError, ClusterError, OSError, ValueError):
@@ -79,7 +80,7 @@ def save(
         policy = policy.with_prometheus_url(policy.prometheus.url or connection.cluster.external_urls().prometheus)
         snapshot = with_peak_usage(connection.read(), policy, connection.client)
         known_words = keywords.control_keywords(suites or ())
-        size = saved.save(snapshot, file, tuple(evidence.COLLECTORS), known_words, detect_graph(snapshot))
+        size = saved.save(snapshot, file, tuple(COLLECTORS), known_words, detect_graph(snapshot))
     name = connection.cluster.name
     source = f"namespace {snapshot.namespace} of {name}" if snapshot.namespace else name
     typer.echo(f"{file}: {len(snapshot)} objects of {source}, {size / 1024:.0f} KiB")

@@ -92,7 +92,7 @@ def experiment_session(settings: Settings, *, allowed: bool) -> Iterator[None]:
     from evenkeel.chaos.experiment.steps import preparation
     from evenkeel.chaos.safety.lease import LeaseBusyError
     from evenkeel.kube.clusters.cluster import ClusterError
-    from evenkeel.kube.prometheus import config_check
+    from evenkeel.prometheus import config_check
 
     connected = False
     try:

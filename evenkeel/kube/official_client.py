@@ -17,9 +17,10 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 import urllib3
 
-from evenkeel.kube import key_files, kubeconfig
+from evenkeel.kube import kubeconfig
 from evenkeel.kube.access import ClusterAccess
 from evenkeel.kube.client import UNAUTHORIZED, Client, connect
+from evenkeel.kube.connection import key_files
 from evenkeel.kube.connection.endpoint import Endpoint
 
 if TYPE_CHECKING:

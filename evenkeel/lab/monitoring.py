@@ -12,12 +12,12 @@ import msgspec
 import yaml
 
 from evenkeel.base.profile.fields import MonitoringServer
-from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
 from evenkeel.lab import templates
 from evenkeel.lab.layout import FABRIC_ADDRESS, HOST_PROMETHEUS_PORT, LabHome
 from evenkeel.lab.machines import fabric
 from evenkeel.lab.machines.processes import start_daemon
 from evenkeel.lab.spec import LabSpec
+from evenkeel.prometheus.client import Prometheus, PrometheusError
 
 URL = f"http://127.0.0.1:{HOST_PROMETHEUS_PORT}"
 """Where the host reaches the lab's Prometheus."""

@@ -65,7 +65,7 @@ MODULES = {
     "one_pod": "evenkeel.testing.pod_selector",
     "all_pods": "evenkeel.testing.pod_selector",
     "PodSelector": "evenkeel.testing.pod_selector",
-    "InstantSample": "evenkeel.kube.prometheus.client",
+    "InstantSample": "evenkeel.prometheus.client",
     "Outcome": "evenkeel.testing.outcome",
     "Probes": "evenkeel.testing.outcome",
     "Figure": "evenkeel.testing.figure",
@@ -86,8 +86,8 @@ if TYPE_CHECKING:
     from evenkeel.audit.control import control
     from evenkeel.audit.expect import Expect, NotApplicable
     from evenkeel.chaos.clients.data.store import DataStore
-    from evenkeel.kube.prometheus.client import InstantSample
     from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
+    from evenkeel.prometheus.client import InstantSample
     from evenkeel.testing.api import Chaos
     from evenkeel.testing.clients import Client, Figures, Journey, Writes
     from evenkeel.testing.fault_block import FaultBlock

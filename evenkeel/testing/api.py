@@ -46,8 +46,8 @@ from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.nodes.signals import Signal
 from evenkeel.kube.kubeconfig import contexts
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.prometheus.client import InstantSample
 from evenkeel.kube.rest import Rest
+from evenkeel.prometheus.client import InstantSample
 from evenkeel.testing import aiming, changes, controls, load_outcome
 from evenkeel.testing.block_record import BlockRecord
 from evenkeel.testing.clients import (

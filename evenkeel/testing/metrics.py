@@ -6,7 +6,7 @@ import pytest
 
 from evenkeel.chaos.context.monitoring import prometheus_for
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.kube.prometheus.client import InstantSample, Prometheus, PrometheusError
+from evenkeel.prometheus.client import InstantSample, Prometheus, PrometheusError
 
 
 class Metrics:

@@ -20,10 +20,10 @@ from evenkeel.kube.clusters.versions import IMAGES
 from evenkeel.kube.objects.metrics import PodMetrics
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest
-from evenkeel.kube.snapshot import cpu_usage
 from evenkeel.kube.snapshot.usage import RecordedUsage, Usage, UsageSource
 from evenkeel.kube.snapshot.views.usage import millicores
 from evenkeel.lab.lab import Lab
+from evenkeel.prometheus import cpu_usage
 from evenkeel.report.runs import find_run_file, read_run
 from tests.lab.waiting import wait
 

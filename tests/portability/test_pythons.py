@@ -16,7 +16,7 @@ TESTS = (
     "tests/chaos/experiment/test_experiment.py::test_verified_fault_within_its_limits_passes_and_leaves_nothing_behind",
     "tests/kube/clusters/test_key_files.py",
     "tests/adversarial/secrets/test_private_key_cleanup.py",
-    "tests/kube/prometheus/test_real_server.py::test_a_private_authority_is_trusted_only_when_named",
+    "tests/prometheus/test_real_server.py::test_a_private_authority_is_trusted_only_when_named",
 )
 
 

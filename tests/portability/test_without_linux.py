@@ -77,7 +77,9 @@ def test_watchdog_rolls_back_for_a_killed_or_suspended_runner(run: watchdog_fixt
 
 def test_a_killed_process_leaves_no_key_on_disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("TMPDIR", str(tmp_path))
-    program = "import os; from evenkeel.kube.key_files import store; print(store(b'key')); os.kill(os.getpid(), 9)"
+    program = (
+        "import os; from evenkeel.kube.connection.key_files import store; print(store(b'key')); os.kill(os.getpid(), 9)"
+    )
     key = Path(python("-uc", program).stdout.strip())
     assert key.is_relative_to(tmp_path)
     assert any(not key.parent.exists() for _ in attempts(10, 0.05))

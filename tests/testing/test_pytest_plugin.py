@@ -358,7 +358,7 @@ def test_it():
 def test_a_named_prometheus_must_verify_a_block_after_the_test_has_run(
     run: Run, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("evenkeel.kube.prometheus.config_check.check", lambda *_: None)  # it fails after the start
+    monkeypatch.setattr("evenkeel.prometheus.config_check.check", lambda *_: None)  # it fails after the start
     tests = """
 def test_it(chaos):
     with chaos.client(ping), chaos.fault("pod-kill"):

@@ -198,7 +198,7 @@ class ControlPlane:
     def snapshot(self) -> Snapshot:
         """Read the cluster as an audit does, but without the canary's namespace and without evidence."""
         client = Client(self._server_entry, {"token": self._token})
-        snapshot = live.read(client, {"name": "rehearsal", "version": self.version()}, evidence=False)
+        snapshot = live.read(client, {"name": "rehearsal", "version": self.version()})
         snapshot.objects = {
             model: [obj for obj in objects if canary.NAME not in (obj.namespace, obj.name)]
             for model, objects in snapshot.objects.items()

@@ -9,6 +9,7 @@ from collections.abc import Collection
 import msgspec
 
 from evenkeel.audit import catalogue, verdict
+from evenkeel.audit.collectors import COLLECTORS
 from evenkeel.audit.fixtures import fixture_values
 from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.base.crash import raise_if_crash
@@ -77,7 +78,7 @@ def _evaluate_control(
 ) -> tuple[ControlOutcome, frozenset[type[Object]]]:
     """Return the control's outcome on the live cluster, and the kinds that it read."""
     client = connect(cluster)
-    snapshot = live.read(client, discovery.read_facts(cluster, client), kinds=kinds)
+    snapshot = live.read(client, discovery.read_facts(cluster, client), collectors=COLLECTORS, kinds=kinds)
     outcome = verdict.evaluate_control(catalogue.all_controls()[control], snapshot, fixture_values(snapshot, profile))
     return outcome, snapshot.kinds_read
 

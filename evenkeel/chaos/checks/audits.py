@@ -315,6 +315,6 @@ def for_cluster(cluster: Cluster, profile: Profile) -> Audits:
     client = connect(cluster)
 
     def audit() -> AuditSummary:
-        return summarize(live.read(client, discovery.read_facts(cluster, client), evidence=False), profile)
+        return summarize(live.read(client, discovery.read_facts(cluster, client)), profile)
 
     return Audits(audit)

@@ -6,8 +6,8 @@ from evenkeel.base.profile import Profile, on_kind
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
-from evenkeel.kube.prometheus import config_check
-from evenkeel.kube.prometheus.client import TIMEOUT_S, Prometheus, PrometheusError
+from evenkeel.prometheus import config_check
+from evenkeel.prometheus.client import TIMEOUT_S, Prometheus, PrometheusError
 
 
 def check_options(settings: Settings) -> None:

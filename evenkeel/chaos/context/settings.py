@@ -150,7 +150,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         """
         cluster = self.open_cluster()
         client = connect(cluster)
-        return live.read(client, discovery.read_facts(cluster, client), evidence=False)
+        return live.read(client, discovery.read_facts(cluster, client))
 
     def open_cluster(self) -> Cluster:
         """Open the selected cluster, with the policy's method of node access.

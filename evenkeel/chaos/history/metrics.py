@@ -8,7 +8,7 @@ import msgspec
 
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.result import PrometheusObservation, Verdict
-from evenkeel.kube.prometheus.series import Series
+from evenkeel.prometheus.series import Series
 
 RECENT_SCRAPES = 3  # a sample from one of this many latest scrapes counts as current
 

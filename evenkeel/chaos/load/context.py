@@ -30,8 +30,8 @@ from evenkeel.chaos.load.traffic import LoadTraffic, Rates, RunningTraffic, stop
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.safety_session import SafetySession
 from evenkeel.kube.clusters.cluster import Cluster
-from evenkeel.kube.prometheus.series import Series
 from evenkeel.kube.rest import Rest, resource_path
+from evenkeel.prometheus.series import Series
 
 SERVICE_UNDER_TEST = "subject"
 

@@ -15,8 +15,8 @@ from evenkeel.kube import clusters
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.base import Object, ObjectList
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.prometheus.client import Prometheus
 from evenkeel.kube.rest import Rest, RestError, resource_path
+from evenkeel.prometheus.client import Prometheus
 
 EXTERNAL_METRICS_API = "/apis/external.metrics.k8s.io/v1beta1"
 METRICS_PORT = 8405  # of the gateway

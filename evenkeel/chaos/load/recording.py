@@ -14,7 +14,7 @@ from evenkeel.chaos.load.sampler import WorkloadSample
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
 from evenkeel.chaos.load.seconds import TrafficStats, sum_stats
 from evenkeel.chaos.load.traffic import LoadTraffic
-from evenkeel.kube.prometheus.series import Series
+from evenkeel.prometheus.series import Series
 
 MAX_UNRECORDED_TRAFFIC_S = 2  # seconds that may be missing, because the first and the last are incomplete
 MAX_SAMPLING_GAP_S = 5.0  # the longest time between two samples; a lab without overload had at most 1.4 s

@@ -16,17 +16,17 @@ from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.sampler import SampledDeployment
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.prometheus import own_series
-from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
-from evenkeel.kube.prometheus.ready_pods import (
+from evenkeel.kube.rest import RestError, resource_path
+from evenkeel.prometheus import own_series
+from evenkeel.prometheus.client import Prometheus, PrometheusError
+from evenkeel.prometheus.ready_pods import (
     FAILURE_THRESHOLD,
     TWIN_WORKLOADS,
     count_ready,
     probes_selector,
     replicas_selector,
 )
-from evenkeel.kube.prometheus.series import Series, are_concurrent, scrape_interval
-from evenkeel.kube.rest import RestError, resource_path
+from evenkeel.prometheus.series import Series, are_concurrent, scrape_interval
 
 logger = logging.getLogger(__name__)
 

@@ -5,10 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
-from evenkeel.kube import key_files, kubeconfig
+from evenkeel.kube import kubeconfig
 from evenkeel.kube.clusters import provider, reopen
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.clusters.kubeconfig import impersonation
+from evenkeel.kube.connection import key_files
 
 
 class KubeconfigCache:

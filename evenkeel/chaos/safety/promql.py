@@ -21,7 +21,7 @@ from promql_parser import (
 )
 
 from evenkeel.base.wording import join_truncated
-from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
+from evenkeel.prometheus.client import Prometheus, PrometheusError
 
 COMPARISON_OPERATORS = ("==", "!=", "<", "<=", ">", ">=")
 # The prefixes of the functions that ignore the values of series.

@@ -23,9 +23,9 @@ from evenkeel.kube.clusters.kind.prometheus import Server
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.observability import MONITORING, PodMonitor, ServiceMonitor
-from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.unstructured import mapping, mappings, text
+from evenkeel.prometheus.client import Prometheus, PrometheusError
 from evenkeel.report.wording import count
 from evenkeel.sources.model import Document
 

@@ -19,7 +19,7 @@ import yaml
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.inputs import bounded_yaml
-from evenkeel.kube import key_files
+from evenkeel.kube.connection import key_files
 from evenkeel.kube.connection.credentials import Credentials, CredentialsError
 from evenkeel.kube.connection.fields import Exec, Server, pem
 from evenkeel.kube.tls import Tls

@@ -10,8 +10,7 @@ from pathlib import Path
 
 import msgspec
 
-from evenkeel.kube import key_files
-from evenkeel.kube.connection import exec_plugin, oidc
+from evenkeel.kube.connection import exec_plugin, key_files, oidc
 from evenkeel.kube.connection.credentials import Cache, Credentials, CredentialsError
 from evenkeel.kube.connection.fields import Server, User, pem
 from evenkeel.kube.tls import Tls

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from datetime import UTC, datetime
+from functools import partial
 from threading import Lock
 from typing import Any
 
@@ -28,7 +29,6 @@ from evenkeel.kube.client import Client
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import ALL_KINDS
 from evenkeel.kube.objects.base import Kind, Object
-from evenkeel.kube.snapshot import evidence as collectors
 from evenkeel.kube.snapshot import gc_pause
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.kube.unstructured import mappings, text
@@ -83,12 +83,12 @@ def read(
     client: Client,
     facts: Mapping[str, Any],
     *,
-    evidence: bool = True,
+    collectors: Mapping[str, Callable[..., Any]] | None = None,
     kinds: Collection[type[Object]] | None = None,
 ) -> Snapshot:
     """Read a snapshot of all kinds, or only of `kinds`, in which case the others are marked unreadable.
 
-    A kind that can't be listed is marked with the reason and does not affect the others. If `evidence` is false,
+    A kind that can't be listed is marked with the reason and does not affect the others. Without `collectors`,
     controls can't fetch facts that no API object holds, such as etcd's status. `facts` describes the cluster. If it has
     a "namespace", namespaced kinds are listed only there.
     """
@@ -115,15 +115,19 @@ def read(
         beyond_namespace=frozenset(kind.model for kind, listing in listings.items() if listing.beyond_namespace),
         problems=problems,
         cluster=facts,
-        evidence_source=(lambda name, *arguments: _collect_evidence(client, name, *arguments)) if evidence else None,
+        evidence_source=partial(_collect_evidence, collectors, client) if collectors else None,
     )
 
 
-def _collect_evidence(client: Client, name: str, *arguments: object) -> Any:
+def _collect_evidence(
+    collectors: Mapping[str, Callable[..., Any]], client: Client, name: str, *arguments: object
+) -> Any:
+    if name not in collectors:
+        raise Unreadable(f"can't collect evidence of the unknown type {name!r}: no collector is registered for it")
     try:
         return call_with_timeout(
             EVIDENCE_TIMEOUT_S,
-            lambda: collectors.collect(name, client, *arguments),
+            lambda: collectors[name](client, *arguments),
             f"collecting the {name} evidence took longer than",
         )
     except LimitError as error:

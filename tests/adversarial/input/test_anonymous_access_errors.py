@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.audit import catalogue, verdict
+from evenkeel.audit.collectors import COLLECTORS
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.snapshot import live
@@ -38,7 +39,7 @@ def test_only_cluster_data_in_an_anonymous_response_is_exposure(
 ) -> None:
     refused = dict.fromkeys(("namespaces", "nodes", "deployments", "metrics"), partial(refuse, status=401))
     with hostile.serving(tmp_path, {SECRETS: respond, **refused}) as kubeconfig:
-        snapshot = live.read(connect(KubeconfigCluster.open(kubeconfig, None)), {})
+        snapshot = live.read(connect(KubeconfigCluster.open(kubeconfig, None)), {}, collectors=COLLECTORS)
         assert (
             verdict.evaluate_control(catalogue.all_controls()["SYS-28"], snapshot, {"snapshot": snapshot}).verdict
             == expected

@@ -21,11 +21,11 @@ from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.load import scaling_confirmation
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.prometheus.client import Prometheus
-from evenkeel.kube.prometheus.own_series import ClusterFacts
+from evenkeel.prometheus.client import Prometheus
+from evenkeel.prometheus.own_series import ClusterFacts
 from tests.adversarial.observers.prometheus import DAY, HEALTHY, INJECTED, QUERIED
-from tests.kube.prometheus import real
 from tests.programs import program
+from tests.prometheus import real
 
 pytestmark = pytest.mark.integration
 

@@ -16,7 +16,7 @@ from tests.chaos.clients.prober.local_server import LocalServer
 from tests.chaos.load.conftest import service, settings, simulated  # noqa: F401 - fixtures
 from tests.chaos.load.simulated import SimulatedCluster
 from tests.chaos.load.test_existing_service import HPA_PATH, existing_service_settings, hpa  # noqa: F401 - a fixture
-from tests.kube.prometheus.server import serving
+from tests.prometheus.server import serving
 from tests.run_files import content_of
 
 pytestmark = pytest.mark.integration

@@ -9,8 +9,8 @@ import msgspec
 import pytest
 
 from evenkeel.audit import catalogue, keywords
+from evenkeel.audit.collectors import COLLECTORS
 from evenkeel.kube.snapshot import saved
-from evenkeel.kube.snapshot.evidence import COLLECTORS
 from evenkeel.kube.snapshot.saved import replay_evidence
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from tests.audit.controls.arguments import evaluate_alone

@@ -18,7 +18,7 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.history.metrics import ErrorCounts, QueryPeriod, ReadyPods
 from evenkeel.chaos.result import PrometheusObservation, Target
 from evenkeel.kube.clusters.cluster import ExternalUrls
-from evenkeel.kube.prometheus.series import Series
+from evenkeel.prometheus.series import Series
 
 pytestmark = pytest.mark.integration(waits=True)
 

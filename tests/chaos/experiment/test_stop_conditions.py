@@ -23,7 +23,7 @@ from evenkeel.chaos.result_text import result_text
 from evenkeel.chaos.safety.monitor import Monitor, StopCondition, Stopped
 from evenkeel.cli import prove
 from tests.chaos.fake_api import FakeApi
-from tests.kube.prometheus.server import serving
+from tests.prometheus.server import serving
 
 pytestmark = pytest.mark.integration(waits=True)
 

@@ -22,7 +22,7 @@ from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.sampler import PodSample, WorkloadSample
 from evenkeel.chaos.load.scaling_confirmation import NOT_CONFIRMED
 from evenkeel.chaos.result import Result, Verdict
-from evenkeel.kube.prometheus.series import Series
+from evenkeel.prometheus.series import Series
 
 FOLDER = Path(__file__).parent / "recordings"
 

@@ -16,12 +16,12 @@ from evenkeel.chaos.scraping import monitors
 from evenkeel.kube.clusters.cluster import CONTROL_PLANE, ExternalUrls, ProviderNode
 from evenkeel.kube.clusters.kind import kind, prometheus
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
-from evenkeel.kube.prometheus.client import Prometheus
 from evenkeel.lab.systems.prometheus import PACKAGE
+from evenkeel.prometheus.client import Prometheus
 from evenkeel.sources.model import Document
 from tests import apiserver
-from tests.kube.prometheus import real
 from tests.programs import conda_program
+from tests.prometheus import real
 
 MONITOR = Document({"apiVersion": "monitoring.coreos.com/v1", "kind": "ServiceMonitor"}, Mock())
 # An endpoint can't be on loopback, so the monitor gives it its pod's address.

@@ -11,9 +11,9 @@ from pathlib import Path
 from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.history.probe_target import Target
-from evenkeel.kube import key_files
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
+from evenkeel.kube.connection import key_files
 from tests.adversarial.secrets import test_private_key_cleanup as killed
 from tests.adversarial.secrets.authority import Authority, kubeconfig, serving
 

@@ -10,10 +10,10 @@ import yaml
 from evenkeel.base.ports import free_port
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.kube.prometheus.client import Prometheus
 from evenkeel.lab import monitoring, templates
+from evenkeel.prometheus.client import Prometheus
 from tests.kube.clusters.test_lab_spec import lab_spec
-from tests.kube.prometheus import real
+from tests.prometheus import real
 
 
 def test_https_scrapes_do_not_use_http2(tmp_path: Path) -> None:

@@ -11,6 +11,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
+from evenkeel.audit.collectors import COLLECTORS
 from evenkeel.kube import pod_stream
 from evenkeel.kube.client import Client
 from evenkeel.kube.objects.cluster import Node, Secret
@@ -161,7 +162,7 @@ def test_a_saved_snapshot_round_trips_without_credentials(server: Server, tmp_pa
     env = [{"name": "DB_PASSWORD", "value": "hunter2"}, {"name": "LOG_LEVEL", "value": "debug"}]
     routes["/api/v1/pods"] = lambda q, a: items("p", spec={"containers": [{"name": "c", "env": env}]})
     routes["/api/v1/nodes"] = lambda q, a: (403, {"message": "no"})
-    before = live.read(client, {"name": "x"})
+    before = live.read(client, {"name": "x"}, collectors=COLLECTORS)
     file = tmp_path / "x.snapshot.json.gz"
     saved.save(before, file, known=["debug"])
     after = saved.load(file)

@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from evenkeel.audit import catalogue, waivers
+from evenkeel.audit.collectors import COLLECTORS
 from evenkeel.audit.control import Control
 from evenkeel.audit.fixtures import fixture_values
 from evenkeel.audit.verdict import evaluate_control
@@ -73,7 +74,9 @@ class Auditor:
 
     def audit(self, *, evidence: bool = False) -> dict[str, ControlResult]:
         """Run one audit. Without `evidence`, only API objects are read, which takes half a second."""
-        snapshot = live.read(self._client, discovery.read_facts(self.lab, self._client), evidence=evidence)
+        snapshot = live.read(
+            self._client, discovery.read_facts(self.lab, self._client), collectors=COLLECTORS if evidence else None
+        )
         arguments = fixture_values(snapshot, self.profile)
         return {control.id: self._evaluate(control, snapshot, arguments) for control in self.controls}
 

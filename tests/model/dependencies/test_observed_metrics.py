@@ -12,11 +12,11 @@ import pytest
 
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.kube.prometheus.client import Prometheus
 from evenkeel.model.dependencies.observation import Observations, observe_dependencies
-from tests.kube.prometheus import real
-from tests.kube.prometheus.server import serving
+from evenkeel.prometheus.client import Prometheus
 from tests.model.dependencies.objects import deployment, service, snapshot
+from tests.prometheus import real
+from tests.prometheus.server import serving
 
 pytestmark = pytest.mark.integration
 

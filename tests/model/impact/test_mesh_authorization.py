@@ -212,7 +212,7 @@ def read_cluster(monkeypatch):
             return Response(200, json.dumps({"items": items}).encode())
 
         monkeypatch.setattr(raw, "get", get)
-        return live.read(Client({"server": "http://127.0.0.1"}, {}), facts, evidence=False)
+        return live.read(Client({"server": "http://127.0.0.1"}, {}), facts)
 
     return read
 

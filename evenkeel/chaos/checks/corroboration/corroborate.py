@@ -20,7 +20,7 @@ from evenkeel.chaos.result import (
     PrometheusObservation,
     Target,
 )
-from evenkeel.kube.prometheus.ready_pods import TWIN_WORKLOADS
+from evenkeel.prometheus.ready_pods import TWIN_WORKLOADS
 
 AGREEMENT_CHECK = "prometheus-agrees"
 

@@ -10,7 +10,7 @@ from functools import partial
 from evenkeel.base.profile import ErrorRatio
 from evenkeel.chaos.history.metrics import ErrorCounts, Metrics, QueryPeriod
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, PrometheusObservation
-from evenkeel.kube.prometheus.series import counter_increases
+from evenkeel.prometheus.series import counter_increases
 
 
 def name(rule: ErrorRatio) -> str:

@@ -10,8 +10,8 @@ from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.history.metrics import HitNodes, Metrics, QueryPeriod, ReadyPods
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, PrometheusObservation
-from evenkeel.kube.prometheus import ready_pods
-from evenkeel.kube.prometheus.series import Series, are_concurrent, find_absence, host_of, scrape_interval
+from evenkeel.prometheus import ready_pods
+from evenkeel.prometheus.series import Series, are_concurrent, find_absence, host_of, scrape_interval
 
 TARGETS_STATEMENT = "targets"
 READINESS_STATEMENT = "readiness"

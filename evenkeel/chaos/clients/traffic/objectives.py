@@ -18,8 +18,8 @@ from evenkeel.chaos.history.metrics import Reading
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Verdict
 from evenkeel.chaos.safety import promql
 from evenkeel.kube.clusters.cluster import Cluster
-from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
-from evenkeel.kube.prometheus.series import Series
+from evenkeel.prometheus.client import Prometheus, PrometheusError
+from evenkeel.prometheus.series import Series
 
 CHECK_NAME = "objective"
 POLL_S = 1.0

@@ -17,7 +17,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.result import NOT_APPLICABLE, PASS, Check, Result, parse_timestamp
 from evenkeel.kube.access import ClusterAccess, ClusterError
 from evenkeel.kube.client import connect
-from evenkeel.kube.prometheus.config_check import GRAFANA_TOKEN_VARIABLE
+from evenkeel.prometheus.config_check import GRAFANA_TOKEN_VARIABLE
 
 TIMEOUT_S = 3.0
 CHECK_NAME = "grafana-annotation"
@@ -66,7 +66,7 @@ def _post(config: MonitoringServer, cluster: ClusterAccess | None, body: dict[st
     """Post an annotation. Return why that failed, or an empty string."""
     from requests import HTTPError, RequestException  # slow to import
 
-    from evenkeel.kube.prometheus import transport
+    from evenkeel.prometheus import transport
 
     try:
         address, session = transport.open_session(

@@ -27,12 +27,12 @@ from evenkeel.chaos.result import FAIL
 from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.prometheus import ready_pods
-from evenkeel.kube.prometheus.client import ClockOffset, Prometheus, PrometheusError
-from evenkeel.kube.prometheus.own_series import ClusterFacts, OwnSeries, identify
-from evenkeel.kube.prometheus.series import Series, most_frequently_scraped, scrape_interval
 from evenkeel.kube.rest import RestError, resource_path
 from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.prometheus import ready_pods
+from evenkeel.prometheus.client import ClockOffset, Prometheus, PrometheusError
+from evenkeel.prometheus.own_series import ClusterFacts, OwnSeries, identify
+from evenkeel.prometheus.series import Series, most_frequently_scraped, scrape_interval
 
 logger = logging.getLogger("evenkeel.experiments")
 

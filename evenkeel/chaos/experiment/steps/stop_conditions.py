@@ -10,7 +10,7 @@ from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.safety import promql
 from evenkeel.chaos.safety.monitor import StopCondition, evaluate
 from evenkeel.chaos.safety.preflight import Refusal, RefusedError
-from evenkeel.kube.prometheus.client import PrometheusError
+from evenkeel.prometheus.client import PrometheusError
 
 
 def outage_limit_s(run: ExperimentRun) -> float:

@@ -30,11 +30,11 @@ from evenkeel.chaos.prove.plan.model import PlannedFault
 from evenkeel.chaos.result import NOT_APPLICABLE, PASS, UNKNOWN, Check, Result
 from evenkeel.chaos.safety import interrupt
 from evenkeel.kube.objects.metrics import PodMetrics
-from evenkeel.kube.prometheus.client import PrometheusError
-from evenkeel.kube.snapshot import cpu_usage
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views import usage
 from evenkeel.model.simulation.load import Load
+from evenkeel.prometheus import cpu_usage
+from evenkeel.prometheus.client import PrometheusError
 
 SATURATION_CHECK = "prometheus-saturation"
 ENOUGH = 0.9

@@ -69,9 +69,9 @@ from evenkeel.chaos.safety.preflight import RefusedError
 from evenkeel.chaos.safety.state import StateError
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.networking import Service
-from evenkeel.kube.snapshot import cpu_usage
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.usage import RecordedUsage
+from evenkeel.prometheus import cpu_usage
 from evenkeel.report.plan import describe_fault
 
 logger = logging.getLogger("evenkeel.experiments")

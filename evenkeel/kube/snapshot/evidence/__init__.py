@@ -2,7 +2,7 @@
 
 A collector runs when a control first calls `Snapshot.evidence` with its name, or when a snapshot is saved. It takes a
 client and returns JSON-compatible data, or raises `Unreadable`. To add a kind of evidence, write such a function and
-list it in `COLLECTORS`. Read `collect` below first, and then `anonymous.py` as a short example.
+list it in `COLLECTORS`. `anonymous.py` is a short example.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from evenkeel.kube.client import Client
-from evenkeel.kube.snapshot.evidence import anonymous, api, certificates, dns, etcd, prometheus
+from evenkeel.kube.snapshot.evidence import anonymous, api, certificates, dns, etcd
 from evenkeel.kube.snapshot.snapshot import Unreadable
 
 KUBEVELA_SELECTOR = "app.kubernetes.io/name=vela-core"  # set by its chart; the metrics API selects by labels only
@@ -35,16 +35,4 @@ COLLECTORS: dict[str, Callable[..., Any]] = {
     "anonymous": anonymous.collect,
     "dns": dns.collect,
     "kubevela-usage": _kubevela_usage,
-    "prometheus": prometheus.collect,
 }
-
-
-def collect(name: str, client: Client, *arguments: object) -> Any:
-    """Collect the named evidence, passing `arguments` on to its collector.
-
-    Raises:
-        Unreadable: The name is unknown, or the cluster did not provide the evidence.
-    """
-    if name not in COLLECTORS:
-        raise Unreadable(f"can't collect evidence of the unknown type {name!r}: no collector is registered for it")
-    return COLLECTORS[name](client, *arguments)

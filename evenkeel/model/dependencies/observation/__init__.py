@@ -12,12 +12,12 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 
 from evenkeel.base.result.dependencies import Edge, Observations
-from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.dependencies.detections import Gap, gap_sentences
 from evenkeel.model.dependencies.inventory import Inventory, readable_part
 from evenkeel.model.dependencies.observation import connections, istio, opentelemetry
 from evenkeel.model.dependencies.observation.conntrack import ConnectionSamples
+from evenkeel.prometheus.client import Prometheus, PrometheusError
 
 __all__ = ["ConnectionSamples", "Observations", "observe_dependencies"]
 

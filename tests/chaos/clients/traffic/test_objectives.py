@@ -16,12 +16,12 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.traffic import objectives
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.kube.prometheus.client import Prometheus
-from evenkeel.kube.prometheus.series import Series
+from evenkeel.prometheus.client import Prometheus
+from evenkeel.prometheus.series import Series
 from evenkeel.testing import Chaos
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import KILLED
-from tests.kube.prometheus import real
+from tests.prometheus import real
 
 pytestmark = pytest.mark.integration
 

@@ -17,11 +17,11 @@ from evenkeel.chaos.context.monitoring import check_options, prometheus_for
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.kube.client import Client, connect
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
-from evenkeel.kube.prometheus.client import AlertRule, InstantSample, Prometheus, PrometheusError
-from evenkeel.kube.snapshot import evidence
+from evenkeel.prometheus import evidence
+from evenkeel.prometheus.client import AlertRule, InstantSample, Prometheus, PrometheusError
 from tests.adversarial.secrets.authority import Authority, kubeconfig
 from tests.apiserver import ApiServer
-from tests.kube.prometheus import real
+from tests.prometheus import real
 
 pytestmark = pytest.mark.integration
 
@@ -178,7 +178,7 @@ def test_own_credentials_are_refused_for_the_service_proxy(proxied: Proxied) -> 
 
 
 def test_the_audit_finds_the_service_by_its_label(proxied: Proxied) -> None:
-    assert "one" in evidence.collect("prometheus", client_for(proxied[0].kubeconfig))["metrics"]
+    assert "one" in evidence.collect(client_for(proxied[0].kubeconfig))["metrics"]
 
 
 def test_the_audit_uses_the_profile_and_reports_no_secret(

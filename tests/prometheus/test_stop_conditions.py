@@ -12,8 +12,8 @@ from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.safety import promql
 from evenkeel.chaos.safety.monitor import StopCondition, evaluate
-from evenkeel.kube.prometheus.client import Prometheus
-from tests.kube.prometheus import real
+from evenkeel.prometheus.client import Prometheus
+from tests.prometheus import real
 
 pytestmark = pytest.mark.integration
 

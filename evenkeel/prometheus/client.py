@@ -17,8 +17,8 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from evenkeel.base.profile.fields import MonitoringServer
-from evenkeel.kube.prometheus.series import Series
 from evenkeel.kube.unstructured import mappings, parse_embedded_yaml
+from evenkeel.prometheus.series import Series
 
 if TYPE_CHECKING:
     from requests import Response
@@ -69,7 +69,7 @@ class Prometheus:
         """
         from prometheus_api_client import PrometheusConnect  # slow to import, as is requests
 
-        from evenkeel.kube.prometheus import transport
+        from evenkeel.prometheus import transport
 
         try:
             self.address, self._session = transport.open_session(config, TOKEN_VARIABLE, cluster)
@@ -184,7 +184,7 @@ class Prometheus:
 
     def _reject_partial(self, response: Response, **_: Any) -> None:
         """Raise for a partial response. A server that can't reach some of its storage still responds with 200."""
-        from evenkeel.kube.prometheus import transport
+        from evenkeel.prometheus import transport
 
         envelope = msgspec.json.decode(response.content, type=_Envelope)
         # Some versions list hints about a query's style as warnings. Those results are complete.
@@ -199,7 +199,7 @@ class Prometheus:
     def _translating_errors(self, request: str) -> Iterator[None]:
         from requests import HTTPError, RequestException
 
-        from evenkeel.kube.prometheus import transport
+        from evenkeel.prometheus import transport
 
         try:
             yield

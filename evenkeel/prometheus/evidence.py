@@ -7,9 +7,9 @@ from typing import Any
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.kube.client import Client
 from evenkeel.kube.objects.networking import Service
-from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
 from evenkeel.kube.snapshot.evidence import api
 from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.prometheus.client import Prometheus, PrometheusError
 
 SERVICE_LABEL_SELECTORS = ("operated-prometheus=true", "app.kubernetes.io/name=prometheus", "app=prometheus")
 TIMEOUT_S = 20.0

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.kube.prometheus.series import (
+from evenkeel.prometheus.series import (
     Absence,
     CounterIncrease,
     Series,

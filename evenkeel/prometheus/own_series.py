@@ -15,9 +15,9 @@ from dataclasses import dataclass
 
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.prometheus.client import Prometheus
-from evenkeel.kube.prometheus.ready_pods import DETECTION_SCRAPES, pod_pattern, probes_selector
-from evenkeel.kube.prometheus.series import Series, are_concurrent, counter_increases, scrape_interval
+from evenkeel.prometheus.client import Prometheus
+from evenkeel.prometheus.ready_pods import DETECTION_SCRAPES, pod_pattern, probes_selector
+from evenkeel.prometheus.series import Series, are_concurrent, counter_increases, scrape_interval
 
 _TARGET_LABELS = ("job", "instance")
 _UID_LABELS = ("uid", "pod_uid")

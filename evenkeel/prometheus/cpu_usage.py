@@ -16,9 +16,9 @@ from evenkeel.base.confidentiality import redact
 from evenkeel.base.inputs.limits import EVIDENCE_TIMEOUT_S, LimitError, call_with_timeout
 from evenkeel.base.timing.waiting import map_in_threads
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
-from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.usage import RecordedUsage, Usage, UsageSource
+from evenkeel.prometheus.client import Prometheus, PrometheusError
 
 METRIC = "container_cpu_usage_seconds_total"
 PEAK_TIMEOUT_S = 30.0

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from evenkeel.base.profile import Profile
-from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
+from evenkeel.prometheus.client import Prometheus, PrometheusError
 
 if TYPE_CHECKING:
     from evenkeel.kube.client import Client
@@ -31,7 +31,7 @@ def check(profile: Profile, prometheus_url: str, grafana_url: str, cluster: Clie
         except PrometheusError as error:
             raise MonitoringConfigError(f"--prometheus-url: {error}") from error
     if grafana_url:
-        from evenkeel.kube.prometheus import transport  # requests is slow to import
+        from evenkeel.prometheus import transport  # requests is slow to import
 
         try:
             transport.open_session(profile.grafana.with_url(grafana_url), GRAFANA_TOKEN_VARIABLE, cluster)

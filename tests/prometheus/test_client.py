@@ -11,9 +11,9 @@ import pytest
 
 from evenkeel.base import profile
 from evenkeel.base.profile.fields import MonitoringServer, Profile, Secret
-from evenkeel.kube.prometheus import config_check, transport
-from evenkeel.kube.prometheus.client import Prometheus, PrometheusError
-from tests.kube.prometheus.server import FakePrometheus, serving
+from evenkeel.prometheus import config_check, transport
+from evenkeel.prometheus.client import Prometheus, PrometheusError
+from tests.prometheus.server import FakePrometheus, serving
 
 
 @pytest.fixture

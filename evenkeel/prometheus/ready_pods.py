@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from itertools import pairwise
 from statistics import median
 
-from evenkeel.kube.prometheus.series import Series, counter_increases
+from evenkeel.prometheus.series import Series, counter_increases
 
 FAILURE_THRESHOLD = 3  # consecutive failed probes until a pod is not Ready: Kubernetes' default
 DETECTION_SCRAPES = 2  # scrapes until such a change is visible

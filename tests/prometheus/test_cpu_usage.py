@@ -11,11 +11,11 @@ import pytest
 
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.kube.prometheus.client import Prometheus
-from evenkeel.kube.snapshot import cpu_usage
-from tests.kube.prometheus import real
+from evenkeel.prometheus import cpu_usage
+from evenkeel.prometheus.client import Prometheus
 from tests.model.impact.clusters import snapshot
 from tests.model.simulation.builders import app
+from tests.prometheus import real
 
 pytestmark = pytest.mark.integration
 
