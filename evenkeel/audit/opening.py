@@ -24,6 +24,7 @@ from evenkeel.base.profile import Profile, ProfileError, baseline, measurements,
 from evenkeel.base.result.coverage import GENERATED_KINDS, CoverageGap
 from evenkeel.base.wording import one_line, relative_path
 from evenkeel.kube import clusters
+from evenkeel.kube.access import is_list_forbidden
 from evenkeel.kube.clusters import detection
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.decode import Problem
@@ -159,8 +160,6 @@ class Input:
         if len(snapshot) or not snapshot.unreadable:
             return []
         ((reason, _),) = Counter(snapshot.unreadable.values()).most_common(1)
-        from evenkeel.kube.raw import is_list_forbidden
-
         if is_list_forbidden(reason):
             reason += ". With rights in one namespace only, name it with --namespace"
         return [Problem(message=f"nothing of the cluster could be read: {reason}")]

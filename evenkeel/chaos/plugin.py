@@ -18,8 +18,8 @@ from evenkeel.base.wording import one_line
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 
 if TYPE_CHECKING:
-    from evenkeel.chaos.checks.audits import Audits
     from evenkeel.chaos.context.settings import Settings
+    from evenkeel.chaos.experiment.audits import Audits
     from evenkeel.chaos.result import Result
 
 EXPERIMENT_REPORT_PROPERTY = "evenkeel.experiment"

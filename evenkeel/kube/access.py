@@ -18,3 +18,8 @@ class ClusterAccess(Protocol):
 
 class ClusterError(Exception):
     """An operation on a cluster failed. The message names the object, the observed value and what to do next."""
+
+
+def is_list_forbidden(message: str) -> bool:
+    """Return whether an error message means that RBAC denied a LIST, as opposed to a server failure."""
+    return " cannot list resource " in message

@@ -148,8 +148,3 @@ def error_message(response: Response) -> str:
     """Return the API server's reason for a failed request, with any token in it redacted."""
     message = redact.message(response.message) or f"HTTP {response.status}"
     return f"temporarily unavailable ({response.status}): {message}" if response.status in BUSY_STATUSES else message
-
-
-def is_list_forbidden(message: str) -> bool:
-    """Return whether an error message means that RBAC denied a LIST, as opposed to a server failure."""
-    return " cannot list resource " in message

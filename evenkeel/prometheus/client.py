@@ -18,7 +18,7 @@ import msgspec
 
 from evenkeel.base.profile.fields import MonitoringServer
 from evenkeel.kube.unstructured import mappings, parse_embedded_yaml
-from evenkeel.prometheus.series import Series
+from evenkeel.prometheus.series import ClockOffset, Series
 
 if TYPE_CHECKING:
     from requests import Response
@@ -31,13 +31,6 @@ TIMEOUT_S = 5.0  # the library's own default is to wait for ever
 
 class PrometheusError(Exception):
     """A request failed or its response was invalid. The message names the address, never a password."""
-
-
-class ClockOffset(msgspec.Struct, frozen=True):
-    """The seconds by which the server's clock is ahead of the local one, and the uncertainty in seconds."""
-
-    ahead_s: float
-    error_s: float
 
 
 class InstantSample(msgspec.Struct, frozen=True):

@@ -5,11 +5,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.audit.expect import Expect
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.context import aim, application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -22,7 +24,7 @@ from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.files.activities import is_namespace_name
 from evenkeel.chaos.faults.victim import NoVictimError
-from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.kubeconfig import default_namespace
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest
@@ -161,3 +163,14 @@ def namespace(run: Settings, app: str | None, run_names_app: bool) -> str:
         return run.applications[0].namespace
     cluster = run.open_cluster()
     return cluster.confined_to or default_namespace(cluster.kubeconfig, cluster.context) or "default"
+
+
+def available_targets(fault: Fault, cluster: Cluster, expect: Expect) -> Iterator[str]:
+    """Yield the fault's targets that this cluster supports, and add a note to the report for each of the others."""
+    for target in fault.targets:
+        missing = fault.requirements.target_capabilities.get(target, frozenset()) - cluster.capabilities
+        if missing:
+            reasons = "; ".join(cluster.unsupported_reason(capability) for capability in sorted(missing))
+            expect.note(f"fault {fault.id} was not run with target {target}: {reasons}")
+        else:
+            yield target

@@ -646,7 +646,7 @@ class Chaos:
         """
         expect = controls.collector(self._request) or Expect()
         _, definition = runner.find_experiment(self._located(fault))
-        return evaluation.available_targets(definition, self._settings.open_cluster(), expect)
+        return aiming.available_targets(definition, self._settings.open_cluster(), expect)
 
     def load_test(
         self, name: str, *, variant: str = "", rates: tuple[float, float] | None = None, app: str | None = None

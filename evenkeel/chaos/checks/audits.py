@@ -1,8 +1,7 @@
 """Check that the audits find nothing new after a fault. A new finding is something that the fault left behind.
 
 The audit controls evaluate one snapshot before the first fault and one after each. A pod is identified by its
-controller, so that replaced pods compare as equal. New findings get some seconds to disappear. Evidence other than
-objects (etcd's status, certificates, metrics) is left out, because it takes seconds to collect and rates vary.
+controller, so that replaced pods compare as equal.
 
 The check is unknown if either snapshot is incomplete: a kind that could not be listed after the fault may contain
 anything, and a finding of a control that could not be evaluated before may be older than the fault. Kinds that this
@@ -13,7 +12,7 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from inspect import signature
 
@@ -25,18 +24,12 @@ from evenkeel.audit.expect import Finding
 from evenkeel.audit.fixtures import VIEW_FIXTURES, fixture_values
 from evenkeel.audit.rehearsal.copying import workload_reference
 from evenkeel.audit.suites import READ_ONLY_SUITES
-from evenkeel.base.crash import raise_if_crash
 from evenkeel.base.profile import Profile
-from evenkeel.base.timing import clock
-from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.history.node_replacement import same_pool
 from evenkeel.chaos.result import UNKNOWN, Check, checked
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
-from evenkeel.kube import raw
-from evenkeel.kube.client import connect
-from evenkeel.kube.clusters import discovery
-from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.access import is_list_forbidden
 from evenkeel.kube.kinds import by_model
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import Node
@@ -44,13 +37,10 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.selectors import matches, matches_map
-from evenkeel.kube.snapshot import live
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.model.dependencies.graph import build_graph
 
 CHECK_NAME = "audits"
-SETTLE_TIMEOUT_S = 40.0  # endpoints and conditions follow the pods; a metrics-server is Ready after two scrapes
-POLL_S = 0.5
 MAX_FINDINGS_SHOWN = 5
 
 IGNORED_RESTART_FINDING = ("APP-30", "restartCount")
@@ -84,11 +74,11 @@ class AuditSummary(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def complete(self) -> bool:
         """Whether every kind that this account may list was read, so that another snapshot would add nothing."""
-        return all(map(raw.is_list_forbidden, self.unread.values()))
+        return all(map(is_list_forbidden, self.unread.values()))
 
 
 def summarize(snapshot: Snapshot, profile: Profile) -> AuditSummary:
-    """Evaluate the audit controls on `snapshot` and return their findings."""
+    """Evaluate the audit controls on `snapshot`."""
     values = fixture_values(snapshot, profile)
     outcomes = [verdict.evaluate_control(control, snapshot, values) for control in controls()]
     unknown = {outcome.control.id for outcome in outcomes if outcome.verdict == UNKNOWN}
@@ -239,82 +229,43 @@ def _renamed(finding: FindingKey, name: str, other: str) -> FindingKey:
     return FindingKey(finding.control, pattern.sub(other, finding.object), pattern.sub(other, finding.path))
 
 
-class Audits:
-    """Runs the audits before and after each fault of a run, so that no fault is blamed for an earlier one's damage."""
-
-    def __init__(self, audit: Callable[[], AuditSummary]) -> None:
-        self._audit = audit
-        self._before: AuditSummary | None = None
-        self._error = ""
-
-    def before(self) -> None:
-        """Audit before a fault, unless the audit after the previous fault was complete. `after` reports any error."""
-        if self._before is None or not self._before.complete:
-            self._before = self._try_audit()
-
-    def after(self, hit: Collection[str] | None = None, changed: Collection[str] = ()) -> Check:
-        """Audit after a fault, and return a check that fails if there are findings that `before` did not have.
-
-        The audit is repeated until there are no new findings or `SETTLE_TIMEOUT_S` is over. The last audit becomes the
-        one with which the next fault is compared.
-
-        For a fault on pods, `hit` has their UIDs and their workloads, such as "Deployment shop/web". Findings then
-        count only on those workloads and their callers, with their pods, Services and PodDisruptionBudgets. On the
-        workloads that others have `changed`, only findings about a status count.
-        """
-        started = clock.now()
-        before = self._before
-        self._before = None
-        current = None
-        for _ in attempts(SETTLE_TIMEOUT_S, POLL_S):
-            current = self._try_audit()
-            if before is None or current is None or not current.evaluated:
-                break
-            relevant = _without_changes(_within_blast_radius(before, current, hit), changed)
-            new = new_findings(before, relevant)
-            uncertainties = possibly_older_findings(before, relevant)
-            if not new and not uncertainties and current.unread.keys() <= before.unread.keys():
-                break
-        if before is None or current is None or not current.evaluated:
-            return checked(
-                CHECK_NAME, None, f"the audits could not run: {self._error or 'no control could be evaluated'}"
-            )
-        self._before = current
-        waited = f"{clock.now() - started:.1f} s after the fault"
-        if new:
-            return checked(CHECK_NAME, False, f"new findings {waited}: {join_truncated(new, MAX_FINDINGS_SHOWN, '; ')}")
-        forbidden = []  # kinds that this account may not list, before and after the fault
-        for kind, reason in sorted(current.unread.items()):
-            if raw.is_list_forbidden(reason) and raw.is_list_forbidden(before.unread.get(kind, "")):
-                forbidden.append(kind)
-            else:
-                uncertainties.append(f"{kind} could not be read: {reason}")
-        if uncertainties:
-            return checked(CHECK_NAME, None, join_truncated(uncertainties, MAX_FINDINGS_SHOWN, "; "))
-        message = f"{current.evaluated} controls found nothing new {waited}"
-        if elsewhere := new_findings(before, current):
-            message += f", except what it did not cause: {join_truncated(elsewhere, MAX_FINDINGS_SHOWN, '; ')}"
-        if current.unknown:
-            unknown = join_truncated(sorted(current.unknown), MAX_FINDINGS_SHOWN)
-            message += f"; {len(current.unknown)} could not be evaluated before and after: {unknown}"
-        if forbidden:
-            message += f"; this account may not list {join_truncated(forbidden, MAX_FINDINGS_SHOWN)}"
-        return checked(CHECK_NAME, True, message)
-
-    def _try_audit(self) -> AuditSummary | None:
-        try:
-            return self._audit()
-        except Exception as error:  # a failed audit must not discard the experiment's measurements
-            raise_if_crash(error)
-            self._error = f"{type(error).__name__}: {error}"
-            return None
+def has_settled(
+    before: AuditSummary, after: AuditSummary, hit: Collection[str] | None, changed: Collection[str]
+) -> bool:
+    """Return whether a later audit could not give a better `check`."""
+    relevant = _without_changes(_within_blast_radius(before, after, hit), changed)
+    has_findings = new_findings(before, relevant) or possibly_older_findings(before, relevant)
+    return not has_findings and after.unread.keys() <= before.unread.keys()
 
 
-def for_cluster(cluster: Cluster, profile: Profile) -> Audits:
-    """Return the `Audits` that read their snapshots from a live cluster."""
-    client = connect(cluster)
+def check(
+    before: AuditSummary, after: AuditSummary, hit: Collection[str] | None, changed: Collection[str], waited_s: float
+) -> Check:
+    """Fail if there are findings that `before` did not have.
 
-    def audit() -> AuditSummary:
-        return summarize(live.read(client, discovery.read_facts(cluster, client)), profile)
-
-    return Audits(audit)
+    For a fault on pods, `hit` has their UIDs and their workloads, such as "Deployment shop/web". Findings then count
+    only on those workloads and their callers, with their pods, Services and PodDisruptionBudgets. On the workloads that
+    others have `changed`, only findings about a status count.
+    """
+    relevant = _without_changes(_within_blast_radius(before, after, hit), changed)
+    waited = f"{waited_s:.1f} s after the fault"
+    if new := new_findings(before, relevant):
+        return checked(CHECK_NAME, False, f"new findings {waited}: {join_truncated(new, MAX_FINDINGS_SHOWN, '; ')}")
+    uncertainties = possibly_older_findings(before, relevant)
+    forbidden = []  # kinds that this account may not list, before and after the fault
+    for kind, reason in sorted(after.unread.items()):
+        if is_list_forbidden(reason) and is_list_forbidden(before.unread.get(kind, "")):
+            forbidden.append(kind)
+        else:
+            uncertainties.append(f"{kind} could not be read: {reason}")
+    if uncertainties:
+        return checked(CHECK_NAME, None, join_truncated(uncertainties, MAX_FINDINGS_SHOWN, "; "))
+    message = f"{after.evaluated} controls found nothing new {waited}"
+    if elsewhere := new_findings(before, after):
+        message += f", except what it did not cause: {join_truncated(elsewhere, MAX_FINDINGS_SHOWN, '; ')}"
+    if after.unknown:
+        unknown = join_truncated(sorted(after.unknown), MAX_FINDINGS_SHOWN)
+        message += f"; {len(after.unknown)} could not be evaluated before and after: {unknown}"
+    if forbidden:
+        message += f"; this account may not list {join_truncated(forbidden, MAX_FINDINGS_SHOWN)}"
+    return checked(CHECK_NAME, True, message)

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 
 from evenkeel.audit.expect import Expect
 from evenkeel.base.result.probe_summary import describe_probes
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.chaos.checks import audits, coupled_restarts
-from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Target, Verdict, explain
-from evenkeel.kube.clusters.cluster import Cluster
 
 RUN_WIDE_CHECKS = (audits.CHECK_NAME, coupled_restarts.CHECK_NAME)
 """The checks that separate controls evaluate across all experiments."""
@@ -81,14 +79,3 @@ def _expect_verdict(subject: str, verdict: Verdict, message: str, expect: Expect
         expect.uncertain(subject, message)
     else:
         expect(subject, verdict != FAIL, message)
-
-
-def available_targets(fault: Fault, cluster: Cluster, expect: Expect) -> Iterator[str]:
-    """Yield the fault's targets that this cluster supports, and add a note to the report for each of the others."""
-    for target in fault.targets:
-        missing = fault.requirements.target_capabilities.get(target, frozenset()) - cluster.capabilities
-        if missing:
-            reasons = "; ".join(cluster.unsupported_reason(capability) for capability in sorted(missing))
-            expect.note(f"fault {fault.id} was not run with target {target}: {reasons}")
-        else:
-            yield target

@@ -8,11 +8,11 @@ from msgspec.structs import replace
 
 from evenkeel.base import progress
 from evenkeel.base.profile import ProfileError
-from evenkeel.chaos.checks.audits import Audits
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.starvation import SHARED_MACHINE_CHECK
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.audits import Audits
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.block_clients import Probes
 from evenkeel.chaos.experiment.conclusion import grafana

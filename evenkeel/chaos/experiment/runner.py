@@ -10,10 +10,10 @@ from typing import Any
 import msgspec
 
 from evenkeel.base.crash import raise_if_crash, reporting_crashes
-from evenkeel.chaos.checks.audits import Audits, for_cluster
 from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.probes import startup
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.audits import Audits, for_cluster
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import preflight
 from evenkeel.chaos.experiment.measuring.measurement import Measurement

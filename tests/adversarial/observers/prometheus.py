@@ -20,8 +20,7 @@ from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Check, Corroboration
 from evenkeel.kube.objects.cluster import Node
-from evenkeel.prometheus.client import ClockOffset
-from evenkeel.prometheus.series import Series
+from evenkeel.prometheus.series import ClockOffset, Series
 from tests.clocks import ManualClock
 
 # Times on the monotonic clock. The wall clock is one day ahead.

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from evenkeel.chaos.checks.audits import Audits, AuditSummary, FindingKey
+from evenkeel.chaos.checks.audits import AuditSummary, FindingKey
+from evenkeel.chaos.experiment.audits import Audits
 from evenkeel.chaos.result import Check
 
 pytestmark = pytest.mark.usefixtures("manual_clock")

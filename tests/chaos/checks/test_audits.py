@@ -14,7 +14,8 @@ from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile
 from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import audits
-from evenkeel.chaos.checks.audits import Audits, AuditSummary, FindingKey
+from evenkeel.chaos.checks.audits import AuditSummary, FindingKey
+from evenkeel.chaos.experiment.audits import SETTLE_TIMEOUT_S, Audits
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.snapshot import Snapshot
@@ -62,14 +63,14 @@ def test_a_new_finding_is_named_with_control_object_and_field() -> None:
     assert check.verdict == "fail"
     assert "SYS-01 Node worker-1 (status.conditions)" in check.message
     assert "APP-02" not in check.message
-    assert clock.now() >= audits.SETTLE_TIMEOUT_S
+    assert clock.now() >= SETTLE_TIMEOUT_S
 
 
 def test_finding_that_clears_within_the_settle_timeout_passes() -> None:
     fault_audits = fake_audits(summary(), summary(NODE_FINDING), summary(NODE_FINDING), summary())
     fault_audits.before()
     assert fault_audits.after().verdict == "pass"
-    assert 0 < clock.now() < audits.SETTLE_TIMEOUT_S
+    assert 0 < clock.now() < SETTLE_TIMEOUT_S
 
 
 def test_finding_left_by_one_fault_is_not_attributed_to_the_next() -> None:

@@ -9,7 +9,8 @@ import pytest
 
 from evenkeel.chaos.checks import verdict
 from evenkeel.chaos.checks.acknowledged_writes import DATA_CHECK_NAME
-from evenkeel.chaos.checks.audits import Audits, AuditSummary, FindingKey
+from evenkeel.chaos.checks.audits import AuditSummary, FindingKey
+from evenkeel.chaos.experiment.audits import Audits
 from evenkeel.chaos.history.outside_changes import REPLICAS, SPEC, Scaling, between
 from evenkeel.chaos.history.record import ExperimentRecord, Influence, Interference
 from evenkeel.chaos.result import FAIL, Target, checked

@@ -8,8 +8,7 @@ from __future__ import annotations
 from itertools import pairwise
 
 from evenkeel.chaos.history.metrics import RECENT_SCRAPES, QueryPeriod
-from evenkeel.prometheus.client import ClockOffset
-from evenkeel.prometheus.series import scrape_interval
+from evenkeel.prometheus.series import ClockOffset, scrape_interval
 
 MAX_CLOCK_STEP_S = 0.5  # how much the clock offset may change between two comparisons
 MIN_CLOCK_COMPARISON_GAP_S = 1.0  # long enough to notice a cached response, whose clock stands still

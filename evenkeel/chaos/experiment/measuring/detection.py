@@ -7,6 +7,7 @@ This module runs those controls.
 from __future__ import annotations
 
 from evenkeel.chaos.checks import audit_detection
+from evenkeel.chaos.experiment import live_controls
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.fault_checks import Stage, audited_controls
@@ -16,7 +17,7 @@ def read_baselines(run: ExperimentRun, measurement: Measurement) -> None:
     """Record what the controls find without the fault."""
     for stage in (Stage.BEFORE_EFFECT, Stage.IN_EFFECT):
         for control in audited_controls(run.fault.checks, stage):
-            measurement.control_baselines[control] = audit_detection.read_baseline(
+            measurement.control_baselines[control] = live_controls.read_baseline(
                 run.context.cluster, run.profile, control
             )
 
@@ -32,4 +33,4 @@ def audit(run: ExperimentRun, measurement: Measurement, stage: Stage) -> None:
     when = audit_detection.BEFORE_FAULT if is_risk else audit_detection.DURING_FAULT
     for control in audited_controls(run.fault.checks, stage):
         before = measurement.control_baselines.get(control)
-        run.checks.append(audit_detection.check(run.context.cluster, run.profile, control, about, when, before=before))
+        run.checks.append(live_controls.check(run.context.cluster, run.profile, control, about, when, before=before))

@@ -6,7 +6,6 @@ from collections.abc import Mapping
 
 import msgspec
 
-from evenkeel.chaos.checks.audit_detection import ControlBaseline
 from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes.client import Client
@@ -17,6 +16,7 @@ from evenkeel.chaos.clients.traffic.objectives import Objectives
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context.edges import EdgeObservation
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.live_controls import ControlBaseline
 from evenkeel.chaos.history.client_limits import ClientLimits
 from evenkeel.chaos.history.leases import Leadership as Raft
 from evenkeel.chaos.history.metrics import Reading

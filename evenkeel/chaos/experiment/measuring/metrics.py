@@ -30,9 +30,9 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError, resource_path
 from evenkeel.kube.snapshot.snapshot import Unreadable
 from evenkeel.prometheus import ready_pods
-from evenkeel.prometheus.client import ClockOffset, Prometheus, PrometheusError
+from evenkeel.prometheus.client import Prometheus, PrometheusError
 from evenkeel.prometheus.own_series import ClusterFacts, OwnSeries, identify
-from evenkeel.prometheus.series import Series, most_frequently_scraped, scrape_interval
+from evenkeel.prometheus.series import ClockOffset, Series, most_frequently_scraped, scrape_interval
 
 logger = logging.getLogger("evenkeel.experiments")
 
