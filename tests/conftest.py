@@ -21,7 +21,7 @@ from evenkeel.lab.artifacts import ArtifactError
 from evenkeel.lab.artifacts.requirements import check_host
 from evenkeel.report.recorder import MEASUREMENT_PROPERTIES
 from tests import cpu_contention
-from tests.clocks import ManualClock
+from tests.clocks import THREADS, ManualClock
 from tests.nightly_parts import PARTS
 
 # Watchdogs that tests start must find the rollback actions that tests define.
@@ -45,6 +45,19 @@ def private_text() -> Iterator[None]:
     """Keep a test's `quote_logs` and its private file from the next test."""
     yield
     free_text.reset()
+
+
+@pytest.fixture(autouse=True)
+def _simulated_time(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Simulate time if the test's closest `integration` marker asks for it. Without Linux's /proc, time stays real."""
+    marker = request.node.get_closest_marker("integration")
+    if not (marker and marker.kwargs.get("simulated") and THREADS.is_dir()):
+        yield
+        return
+    from tests.simulated_time import simulated_time
+
+    with simulated_time():
+        yield
 
 
 @pytest.fixture

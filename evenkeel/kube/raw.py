@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
 from email.utils import parsedate_to_datetime
@@ -15,6 +14,7 @@ from urllib3.exceptions import HTTPError
 
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.inputs.limits import MAX_PARTIAL_PAGES, RESPONSE_TIMEOUT_S, LimitError, call_with_timeout
+from evenkeel.base.timing import clock
 from evenkeel.kube.client import Client, Response
 from evenkeel.kube.objects.base import ListMetadata
 
@@ -66,7 +66,7 @@ def get(
     url = f"{path}?{urlencode(query)}" if query else path
     headers = {"Accept": accept, "Accept-Encoding": "gzip"}  # like kubectl; only large responses are compressed
     attempt = 1
-    started = time.monotonic()
+    started = clock.now()
     while True:
         send = partial(client.request, "GET", url, headers, SHORT_TIMEOUT_S if client.unresponsive else timeout_s)
         try:
@@ -76,9 +76,9 @@ def get(
                 client.failing_since = None
                 client.unresponsive = False
                 return response
-            if max(time.monotonic() - started, _record_failure(client)) + delay_s > BUSY_TIMEOUT_S:
+            if max(clock.now() - started, _record_failure(client)) + delay_s > BUSY_TIMEOUT_S:
                 return response
-            time.sleep(delay_s)
+            clock.sleep(delay_s)
         except LimitError as error:
             raise ResponseLimitError(str(error)) from error
         except HTTPError:
@@ -86,12 +86,12 @@ def get(
             if client.unresponsive or attempt == MAX_ATTEMPTS:
                 raise
             attempt += 1
-            time.sleep(RETRY_DELAY_S)
+            clock.sleep(RETRY_DELAY_S)
 
 
 def _record_failure(client: Client) -> float:
     """Record a failed request, and return the seconds for which the client's requests have been failing."""
-    now = time.monotonic()
+    now = clock.now()
     client.failing_since = client.failing_since or now
     return now - client.failing_since
 

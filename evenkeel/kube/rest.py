@@ -5,7 +5,6 @@ Every API request that changes a cluster goes through this module, as does all h
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterator, Mapping
 from http import HTTPStatus
 from typing import Any, TypeVar
@@ -15,6 +14,7 @@ import msgspec
 from urllib3.exceptions import HTTPError, ProtocolError, SSLError
 
 from evenkeel.base.inputs.limits import LimitError
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.kube.access import ClusterAccess, ClusterError
 from evenkeel.kube.client import Client, Response, connect
@@ -82,20 +82,20 @@ class Rest:
         headers = {"Accept": "application/json"} | ({} if body is None else {"Content-Type": content_type})
         headers["User-Agent"] = EVENKEEL  # the API server records it as the field manager
         data = None if body is None else msgspec.json.encode(body)
-        deadline = time.monotonic() + timeout_s
+        deadline = clock.now() + timeout_s
         while True:
             try:
                 response = self.client.request(method, url, headers, (timeout_s, timeout_s), data)
                 # An API server sends 429 while it fills the cache of a resource, as at the first use of a new CRD.
                 is_busy = method == "GET" and response.status == HTTPStatus.TOO_MANY_REQUESTS
-                if not is_busy or time.monotonic() + FAILOVER_DELAY_S > deadline:
+                if not is_busy or clock.now() + FAILOVER_DELAY_S > deadline:
                     break
-                time.sleep(FAILOVER_DELAY_S)
+                clock.sleep(FAILOVER_DELAY_S)
             except (ProtocolError, SSLError) as error:
                 # Until it has a healthy API server again, a load balancer closes established and new connections.
-                if method != "GET" or time.monotonic() + FAILOVER_DELAY_S > deadline:
+                if method != "GET" or clock.now() + FAILOVER_DELAY_S > deadline:
                     raise ConnectionClosedError(f"{method} {path}: no response: {error}") from error
-                time.sleep(FAILOVER_DELAY_S)
+                clock.sleep(FAILOVER_DELAY_S)
             except HTTPError as error:
                 raise RestError(f"{method} {path}: no response: {error}") from error
             except LimitError as error:
@@ -227,7 +227,7 @@ class Rest:
         try:
             self.delete(path, body=options, missing_ok=missing_ok)
         except ConnectionClosedError:
-            time.sleep(FAILOVER_DELAY_S)
+            clock.sleep(FAILOVER_DELAY_S)
             try:
                 self.delete(path, body=options)
             except RestError as error:

@@ -8,13 +8,17 @@ from __future__ import annotations
 import json
 import socket
 import threading
-import time
 from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from types import TracebackType
-from typing import Any, Protocol
+from typing import Any, ClassVar, Protocol
 from urllib.parse import parse_qs, urlsplit
+
+import pytest
+
+from evenkeel.base.timing import clock
+from tests.clocks import handling_request, later
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces"
 PODS = "/api/v1/namespaces/reference/pods"
@@ -52,6 +56,8 @@ class FakeApi:
 
     Tests change its behavior through its attributes.
     """
+
+    running: ClassVar[dict[str, FakeApi]] = {}  # by HOST:PORT
 
     def __init__(self) -> None:
         self.lock = threading.RLock()
@@ -110,11 +116,18 @@ class FakeApi:
 
     def __enter__(self) -> FakeApi:
         threading.Thread(target=self._server.serve_forever, args=(0.05,), daemon=True).start()
+        self.running[urlsplit(self.url).netloc] = self
+        # Evenkeel looks for the nodes among the containers of this machine, which are no business of a test.
+        self._environment = pytest.MonkeyPatch()
+        for variable in ("DOCKER_HOST", "CONTAINER_HOST"):
+            self._environment.setenv(variable, "unix:///nonexistent/engine.sock")
         return self
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
+        self.running.pop(urlsplit(self.url).netloc, None)
+        self._environment.undo()
         self._server.shutdown()
         self._server.server_close()
 
@@ -135,6 +148,16 @@ class FakeApi:
         manifest["metadata"] |= {"labels": {"app": "web"}, "uid": f"uid-{self.version}", "ownerReferences": [owner]}
         self.objects[f"{PODS}/{name}"] = manifest
 
+    def serve(self, method: str, url: str, headers: Any, body: Any) -> tuple[int, bytes]:
+        """Authenticate and handle a request, and return the status and the encoded body of the response."""
+        parts = urlsplit(url)
+        self.callers.add((headers.get("User-Agent"), headers.get("Authorization")))
+        if headers.get("Authorization") in self.revoked:
+            status, response = 401, {"kind": "Status", "reason": "Unauthorized", "message": "Unauthorized"}
+        else:
+            status, response = self.respond(method, parts.path, parse_qs(parts.query), body)
+        return status, response.encode() if isinstance(response, str) else json.dumps(response).encode()
+
     def respond(self, method: str, path: str, query: dict[str, list[str]], body: Any) -> tuple[int, Any]:
         """Handle a request, and return the status and body of the response."""
         self.before_request.pop(f"{method} {path}", lambda: None)()
@@ -142,7 +165,7 @@ class FakeApi:
             return 503, {"message": "down"}
         self.requests.add((method, path))
         if method == "GET" and path in ("/orders", "/healthz", "/readyz", "/version"):
-            failing = path in ("/orders", "/healthz") and time.monotonic() < self.app_recovers_at and self.app_fails()
+            failing = path in ("/orders", "/healthz") and clock.now() < self.app_recovers_at and self.app_fails()
             return (503, {}) if failing else (200, {})
         if path.endswith("selfsubjectaccessreviews"):
             attributes = body["spec"]["resourceAttributes"]
@@ -250,9 +273,9 @@ class FakeApi:
         if path.startswith(f"{PODS}/"):
             if self.ignores_pod_deletion:
                 return 200, {}
-            self.app_recovers_at = time.monotonic() + self.app_outage_s
+            self.app_recovers_at = clock.now() + self.app_outage_s
             if self.replaces_pods:
-                threading.Timer(0.3, self._replace, args=(f"{path.rsplit('/', 1)[-1]}-again",)).start()
+                later(0.3, self._replace, f"{path.rsplit('/', 1)[-1]}-again")
         deleted = [p for p in self.objects if p == path or (collection and p.startswith(f"{path}/"))]
         if collection:  # the label selectors of such requests match neither the rollback record nor the safety lever
             deleted = [p for p in deleted if not p.endswith(("/evenkeel-rollback", "/evenkeel-stop"))]
@@ -312,17 +335,13 @@ def _handler(api: FakeApi) -> type[BaseHTTPRequestHandler]:
     class Handler(BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
         disable_nagle_algorithm = True
+        wbufsize = -1  # the headers and the body leave together
 
         def handle_one(self) -> None:
-            parts = urlsplit(self.path)
             length = int(self.headers.get("Content-Length") or 0)
             body = json.loads(self.rfile.read(length)) if length else None
-            api.callers.add((self.headers["User-Agent"], self.headers["Authorization"]))
-            if self.headers["Authorization"] in api.revoked:
-                status, response = 401, {"kind": "Status", "reason": "Unauthorized", "message": "Unauthorized"}
-            else:
-                status, response = api.respond(self.command, parts.path, parse_qs(parts.query), body)
-            data = response.encode() if isinstance(response, str) else json.dumps(response).encode()
+            with handling_request():
+                status, data = api.serve(self.command, self.path, self.headers, body)
             self.send_response(status)
             self.send_header("Content-Type", "application/json")
             self.send_header("Content-Length", str(len(data)))

@@ -1,11 +1,11 @@
 """A fake kubelet and DNS server, which run the shipped in-cluster prober as a local process.
 
-The prober, its sockets and its log are real. The loopback interface stands in for the cluster network.
+The prober, its sockets and its log are real. The loopback interface stands in for the cluster network. On the
+simulated clock, a `SimulatedPodProcess` stands in for the prober.
 """
 
 from __future__ import annotations
 
-import os
 import platform
 import signal
 import socket
@@ -21,6 +21,8 @@ from urllib.parse import urlsplit
 
 from evenkeel.chaos.clients.prober.inside import REQUESTS_FILE, RESOLV_CONF
 from tests.chaos.fake_api import TEMPLATE, FakeApi
+from tests.chaos.simulated_probes import SimulatedPodProcess
+from tests.clocks import is_simulated
 
 ARCHITECTURE = {"x86_64": "amd64", "aarch64": "arm64"}.get(platform.machine(), "")
 API_CLUSTER_IP = "10.96.0.1"  # the cluster IP of the Service `kubernetes`
@@ -93,8 +95,9 @@ class FakeKubelet:
     def __init__(self, objects: dict[str, dict[str, Any]], folder: Path, dns: FakeDns) -> None:
         self._objects = objects
         self._folder = folder
+        self._dns = dns
         self._resolver = dns.resolver(folder)
-        self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.processes: dict[str, subprocess.Popen[bytes] | SimulatedPodProcess] = {}
         self.started: list[dict[str, Any]] = []
 
     def start(self, pod: dict[str, Any]) -> None:
@@ -116,8 +119,11 @@ class FakeKubelet:
             str({RESOLV_CONF: self._resolver, REQUESTS_FILE: requests}.get(argument, argument))
             for argument in arguments
         ]
-        with (self._folder / name).open("wb") as log:
-            self.processes[name] = subprocess.Popen([program, *arguments], stdout=log, stderr=log)
+        if is_simulated():
+            self.processes[name] = SimulatedPodProcess(arguments, requests.read_bytes(), self._dns, self._folder / name)
+        else:
+            with (self._folder / name).open("wb") as log:
+                self.processes[name] = subprocess.Popen([program, *arguments], stdout=log, stderr=log)
         pod["status"] = {"phase": "Running"}
         self.started.append(pod)
 
@@ -136,7 +142,7 @@ class FakeKubelet:
 
     def signal(self, number: signal.Signals) -> None:
         for process in self.processes.values():
-            os.kill(process.pid, number)
+            process.send_signal(number)
 
     def close(self) -> None:
         for process in self.processes.values():

@@ -17,7 +17,7 @@ from tests.chaos.fake_api import FakeApi
 from tests.chaos.safety.file_actions import remove, remove_if_gate_exists
 from tests.chaos.shipped_files import FILES
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 @pytest.fixture
@@ -106,7 +106,6 @@ def test_a_dry_run_says_what_would_be_done_to_which_object(api: FakeApi, cluster
     assert api.changed == []
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
 def test_json_output_is_the_experiments_of_run_json_and_nothing_else(api: FakeApi, cluster_options: list[str]) -> None:
     result = evenkeel("prove", "--fault", "F-01", *cluster_options, "--allow-disruption", "--output", "json")
     assert result.exit_code == 0, result.stderr

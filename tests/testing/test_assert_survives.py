@@ -26,7 +26,7 @@ from evenkeel.testing import Chaos
 from tests.chaos.fake_api import WEB, FakeApi
 from tests.chaos.fake_kubelet import SERVICES, create_service
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 WithPolicy = Callable[[str], Settings]
 

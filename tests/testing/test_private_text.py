@@ -9,7 +9,6 @@ import math
 import os
 import subprocess
 import sys
-import time
 from datetime import UTC, datetime
 from pathlib import Path
 from types import SimpleNamespace
@@ -21,6 +20,7 @@ from msgspec.structs import replace
 from evenkeel.base.confidentiality import free_text
 from evenkeel.base.profile.fields import Traffic
 from evenkeel.base.result.plan import Stage, Weakness
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.data.store import call_within
 from evenkeel.chaos.clients.data.system import DataError, RefusedWriteError
 from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, require_address
@@ -48,7 +48,7 @@ from tests.testing.test_pytest_plugin import ALLOW, Run, run
 
 __all__ = ["run"]
 
-pytestmark = [pytest.mark.integration(waits=True), pytest.mark.usefixtures("state")]
+pytestmark = [pytest.mark.integration(simulated=True), pytest.mark.usefixtures("state")]
 
 SECRET = "hunter2"
 LOG = f'start --password {SECRET}\n{{"pass": "{SECRET}"}}\nmysql -p{SECRET}'  # no pattern finds these
@@ -104,7 +104,7 @@ def log_the_secret(api: FakeApi) -> None:
     api.kubelet = SimpleNamespace(log=lambda *_: (200, LOG if events else "started"))
     failed = {"involvedObject": {"uid": f"{WEB}-old"}, "reason": "Unhealthy", "message": f"probe failed: {SECRET}"}
     api.before_request[f"DELETE {PODS}/web-0"] = lambda: events.append(
-        failed | {"eventTime": datetime.now(UTC).isoformat()}
+        failed | {"eventTime": datetime.fromtimestamp(clock.unix_time(), UTC).isoformat()}
     )
 
 
@@ -115,7 +115,7 @@ def test_a_test_asserts_on_messages_and_no_report_has_them(run: Run, api: FakeAp
 TEXT = os.environ["SECRET"]
 
 def login():
-    if time.monotonic() < api.app_recovers_at:
+    if clock.now() < api.app_recovers_at:
         raise PermissionError(f"refused {TEXT}")
 
 def test_it(chaos):
@@ -127,8 +127,8 @@ def test_it(chaos):
 
 def test_errors(chaos):
     with chaos.client(login, rate=50) as calls:
-        api.app_recovers_at = time.monotonic() + 0.3
-        time.sleep(0.5)
+        api.app_recovers_at = clock.now() + 0.3
+        clock.sleep(0.5)
     assert calls.errors == {}
 """
     Path("evenkeel.yaml").write_text("redelivery_s: 0.2")
@@ -178,7 +178,7 @@ def test_a_weakness_and_its_generated_test_quote_neither_a_check_nor_a_log(
     reader.note_baseline(shop)
     api.before_request[f"DELETE {PODS}/web-0"]()
     crash = trials.trial(trials.fault(Stage.CRASH, WEB), pods=[trials.old_pod(WEB)])
-    output = reader.read(shop, dataclasses.replace(crash, injected=time.monotonic()))
+    output = reader.read(shop, dataclasses.replace(crash, injected=clock.now()))
     journey = Journey("journeys.py::order")
     journey.start()
     eventually(journey.accepted, within_s=30)

@@ -14,6 +14,7 @@ from typing import Any
 
 import pytest
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
@@ -24,15 +25,16 @@ from evenkeel.kube import kubeconfig
 from evenkeel.kube.clusters.kind import kind
 from tests.chaos.fake_api import PODS, FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 ALLOW = "--allow-disruption --context=fake"
 HEADER = """
 import os, shutil, time, unittest, pytest
+from evenkeel.base.timing import clock
 from shared_with_project import api, seen
 
 def ping():
-    if time.monotonic() < api.app_recovers_at:
+    if clock.now() < api.app_recovers_at:
         raise ConnectionError("refused by postgres://app:" + "hunter2@db")
 """
 
@@ -92,7 +94,7 @@ def test_a_failure_after_the_block_explains_itself_in_every_report(run: Run, api
     api.objects["/api/v1/namespaces/reference/events"] = {"items": events}
     killing = {"involvedObject": {"kind": "Pod", "name": "web-0"}, "reason": "Killing", "message": "token=hunter2"}
     api.before_request[f"DELETE {PODS}/web-0"] = lambda: events.append(
-        killing | {"eventTime": datetime.now(UTC).isoformat()}
+        killing | {"eventTime": datetime.fromtimestamp(clock.unix_time(), UTC).isoformat()}
     )
     api.kubelet = SimpleNamespace(log=lambda *_: (200, "<started>\n" * 400 + "password: hunter2\nlast words"))
     api.app_outage_s = 1.0
@@ -329,7 +331,7 @@ def test_a_stop_condition_fails_every_test_that_relies_on_the_block_of_a_fixture
     alert = StopCondition("alert", lambda: "firing" if api.app_outage_s else "")
     monkeypatch.setattr("evenkeel.chaos.experiment.steps.stop_conditions.on_prometheus", lambda _: [alert])
     tests = """
-def test_interrupted(drained): api.app_outage_s = 1; time.sleep(30)
+def test_interrupted(drained): api.app_outage_s = 1; clock.sleep(30)
 def test_later(drained): pass
 def test_last(drained): pass
 """
@@ -341,7 +343,7 @@ def test_a_marked_test_that_hangs_until_the_rollback_fails(run: Run) -> None:
 @pytest.mark.under_fault("node-drain")
 def test_it():
     while api.cordoned():
-        time.sleep(0.1)
+        clock.sleep(0.1)
 """
     assert "TimeoutError" in run(tests).failures["it"]
 
@@ -375,7 +377,7 @@ def test_a_history_has_no_message_of_an_exception(run: Run, api: FakeApi) -> Non
     api.app_outage_s = 1.0
     tests = """
 def get():
-    assert time.monotonic() > api.app_recovers_at, "a private body"
+    assert clock.now() > api.app_recovers_at, "a private body"
 
 def test_it(chaos):
     with chaos.client(get), chaos.fault("pod-kill"):

@@ -2,25 +2,24 @@
 
 from __future__ import annotations
 
-import time
-
 import pytest
 
+from evenkeel.base.timing import clock
 from tests.chaos.fake_api import PODS
 from tests.chaos.prove.test_container_starts import start_probe
 from tests.testing.test_pytest_plugin import run
 
 __all__ = ["run"]
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 def test_a_test_can_wait_for_a_liveness_probe_and_learns_how_long_it_needs_to_fail(run, api):
-    started = time.time()
+    started = clock.unix_time()
     start_probe(api.objects[f"{PODS}/web-2"], 3, started)
     session = run("""
 def test_wait(chaos):
-    seen.extend([chaos.wait_for_container_probes("reference/web"), time.time()])
+    seen.extend([chaos.wait_for_container_probes("reference/web"), clock.unix_time()])
 """)
     failure_s, returned = session.seen
     assert failure_s == 31

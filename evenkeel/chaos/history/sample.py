@@ -8,6 +8,7 @@ the monotonic clock, which all processes of this machine share; the header relat
 from __future__ import annotations
 
 import os
+import time
 import zlib
 from collections.abc import Iterable, Iterator, Sequence
 from enum import IntEnum
@@ -301,4 +302,4 @@ def suspended_s() -> float:
     Probes are timed by the monotonic clock, which stops during a suspend. A suspend therefore leaves no gap between
     samples, and is detected by comparing that clock with the time since boot.
     """
-    return since_boot_s() - clock.now()
+    return since_boot_s() - time.monotonic()  # both are the machine's, whichever clock is current

@@ -148,14 +148,18 @@ class Monitor:
         if ended.is_set() or self.trigger is not None:
             return
         self.trigger = trigger
-        fallback = threading.Timer(GRACE_PERIOD_S, roll_back)
-        fallback.daemon = True
-        fallback.start()
+        left = threading.Event()
+
+        def roll_back_if_late() -> None:
+            if not clock.wait(left, GRACE_PERIOD_S):
+                roll_back()
+
+        threading.Thread(target=roll_back_if_late, daemon=True).start()
         while self._watches:
             if self._may_interrupt:
                 signal.pthread_kill(threading.main_thread().ident or 0, STOP_SIGNAL)
             clock.sleep(SIGNAL_RESEND_INTERVAL_S)
-        fallback.cancel()
+        left.set()
 
     def _interrupt(self, *_: object) -> None:
         """Handle `STOP_SIGNAL`: raise `Stopped` once after a trigger, unless an `uninterrupted` block is open."""

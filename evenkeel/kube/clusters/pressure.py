@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
 import msgspec
+
+from evenkeel.base.timing import clock
 
 CPU_PRESSURE_FILE = Path("/proc/pressure/cpu")
 STAT_FILE = Path("/proc/stat")
@@ -60,7 +61,7 @@ def usage(counters: str, cluster_s: Mapping[str, float], overhead_share: float =
     cpus = len(re.findall(r"^cpu\d", counters, re.MULTILINE))
     # Time that a hypervisor gave to other guests (`steal`) counts both as waiting and as busy.
     return CpuUsage(
-        sampled_at=time.monotonic(),
+        sampled_at=clock.now(),
         cpu_count=cpus,
         waited_s=waited + steal / cpus,
         busy_s=user + nice + system + irq + softirq + steal,

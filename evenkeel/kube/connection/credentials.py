@@ -9,6 +9,7 @@ from collections.abc import Callable
 
 import msgspec
 
+from evenkeel.base.timing import clock
 from evenkeel.kube.access import ClusterError
 
 RETRY_DELAYS_S = (0.0, 1.0, 2.0, 4.0, 10.0)  # between refreshes, for as long as they do not help
@@ -75,7 +76,7 @@ class Cache:
         Raises:
             CredentialsError: The last attempt to obtain new ones failed.
         """
-        began = time.monotonic()
+        began = clock.now()
         with self._lock:
             delay_s = RETRY_DELAYS_S[min(self._attempts, len(RETRY_DELAYS_S) - 1)]
             if self.latest is old and began >= self._attempted + delay_s:
@@ -97,12 +98,12 @@ class Cache:
         """Record that the server accepted the credentials, which resets the retry delay and ends an open outage."""
         self._attempts = 0
         if self.lapses and self.lapses[-1].end == math.inf:
-            self.lapses[-1].end = time.monotonic()
+            self.lapses[-1].end = clock.now()
 
     def record_failure(self, reason: str = REJECTED_MESSAGE, since: float | None = None) -> None:
         """Record that a request failed on the client side, for example for lack of valid credentials."""
         if not self.lapses or self.lapses[-1].end < math.inf:
-            self.lapses.append(AuthenticationOutage(since or time.monotonic(), reason))
+            self.lapses.append(AuthenticationOutage(since or clock.now(), reason))
 
     def _refresh(self) -> None:
         try:
@@ -110,7 +111,7 @@ class Cache:
             self._error = ""
         except CredentialsError as error:
             self._error = str(error)
-        self._attempted = time.monotonic()
+        self._attempted = clock.now()
 
     def _store(self, credentials: Credentials) -> None:
         self.latest = credentials

@@ -9,7 +9,7 @@ from evenkeel.chaos.experiment import runner
 from tests.adversarial.measurement.conftest import OnInjection
 from tests.chaos.clients.prober.local_server import LocalServer
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 def test_result_is_unknown_when_responses_come_from_a_cache(

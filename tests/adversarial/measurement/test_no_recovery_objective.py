@@ -10,7 +10,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults.pods.pod_kill import PodKill
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 def test_result_is_unknown_when_no_target_has_a_recovery_objective(

@@ -6,17 +6,17 @@ import time
 
 import pytest
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.result import parse_timestamp
 from tests.adversarial.measurement.conftest import OnInjection
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 @pytest.mark.parametrize(("outage_s", "verdict"), [(0.0, "pass"), (0.6, "fail")])
-@pytest.mark.rerun_if_cpu_starved(reason="expects a pass within the recovery objective")
 def test_wall_clock_change_does_not_affect_the_verdict(
     api: FakeApi,
     settings: Settings,
@@ -26,8 +26,13 @@ def test_wall_clock_change_does_not_affect_the_verdict(
     verdict: str,
 ) -> None:
     api.app_outage_s = outage_s
-    real_time = time.time
-    on_injection(lambda: monkeypatch.setattr(time, "time", lambda: real_time() - 3600.0))
+    real_time, unix_time = time.time, clock.current.unix_time
+
+    def set_back() -> None:
+        monkeypatch.setattr(clock.current, "unix_time", lambda: unix_time() - 3600.0)
+        monkeypatch.setattr(time, "time", lambda: real_time() - 3600.0)
+
+    on_injection(set_back)
     result = runner.run("pod-kill", settings)
     assert result.verdict == verdict, result.reason
     assert result.started is not None

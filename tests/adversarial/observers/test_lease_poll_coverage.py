@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
@@ -10,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import single_leader
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -20,7 +20,7 @@ from evenkeel.kube.rest import Rest
 from tests.adversarial.observers import elections
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 LEASE = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler"
@@ -33,7 +33,7 @@ def api() -> Iterator[FakeApi]:
 
 
 def renew(api: FakeApi, version: Any) -> None:
-    now = datetime.now(UTC).isoformat().replace("+00:00", "Z")
+    now = datetime.fromtimestamp(clock.unix_time(), UTC).isoformat().replace("+00:00", "Z")
     spec = {"holderIdentity": "master-1_x", "leaseDurationSeconds": 1, "leaseTransitions": 1, "renewTime": now}
     api.objects[LEASE] = {"metadata": {"name": "kube-scheduler", "resourceVersion": version}, "spec": spec}
 
@@ -44,12 +44,12 @@ def test_unknown_when_a_malformed_lease_breaks_polling(api: FakeApi, tmp_path: P
     observer = Observer(context)
     renew(api, "1")
     observer.start(LabelSelector(match_labels={"app": "web"}))
-    time.sleep(0.5)
+    clock.sleep(0.5)
     renew(api, "2")
-    injected = time.monotonic()
-    time.sleep(0.5)
+    injected = clock.now()
+    clock.sleep(0.5)
     renew(api, "not-a-number")
-    time.sleep(2.5)
+    clock.sleep(2.5)
     observer.stop()
     poll_history = observer.poll_history(LEASES)
     check = single_leader.evaluate(observer.elections, poll_history, injected=injected, until=observer.until)

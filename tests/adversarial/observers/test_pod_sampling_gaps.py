@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.load.recording import LoadRecording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import SampledDeployment, Sampler, WorkloadSample
 from evenkeel.kube.clusters import open_cluster
 from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 METRICS = "/apis/metrics.k8s.io/v1beta1/namespaces/reference/pods"
@@ -48,8 +48,6 @@ def api() -> Iterator[FakeApi]:
 
 
 @pytest.mark.parametrize("usage", [{"cpu": "5q"}, {"cpu": "lots"}])
-@pytest.mark.rerun_if_cpu_starved(reason="counts the samples taken in one second")
-@pytest.mark.timed
 def test_sampler_survives_invalid_quantities_from_the_metrics_api(
     api: FakeApi, tmp_path: Path, usage: dict[str, Any]
 ) -> None:
@@ -57,6 +55,6 @@ def test_sampler_survives_invalid_quantities_from_the_metrics_api(
     workload = SampledDeployment(namespace="reference", deployment="web")
     rest = Rest.for_cluster(open_cluster("kubeconfig", api.kubeconfig(tmp_path), "fake"))
     sampler = Sampler(rest, workload, interval_s=0.1)
-    time.sleep(1)
+    clock.sleep(1)
     sampler.stop()
     assert len([sample for sample in sampler.samples if sample.total == 4]) > 3

@@ -20,7 +20,7 @@ from evenkeel.chaos.result import PrometheusObservation, Target
 from evenkeel.kube.clusters.cluster import ExternalUrls
 from evenkeel.prometheus.series import Series
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 INJECTED, HEALTHY, NOW = 100.0, 112.0, 120.0

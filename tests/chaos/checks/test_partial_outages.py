@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import time
 from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.context.settings import Settings
@@ -16,7 +16,7 @@ from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, Sample
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 def samples(pattern: str) -> list[Sample]:
@@ -52,7 +52,7 @@ def test_a_partial_outage_over_the_limit_fails_the_experiment(api: FakeApi, sett
     policy = tmp_path / "policy.yaml"
     policy.write_text("extends: lab\nbudgets: {F-01: {app: 2}}\n")
     api.app_outage_s = 4.0
-    api.app_fails = lambda: time.monotonic() % 0.6 < 0.4
+    api.app_fails = lambda: clock.now() % 0.6 < 0.4
     result = runner.run("pod-kill", replace(settings, policy=str(policy)))
     assert [target.verdict for target in result.targets if target.name == "app"] == ["fail"], result.reason
     assert all(phase.since_injection_s > 3 for phase in result.phases if phase.subject == "app")

@@ -18,7 +18,7 @@ from evenkeel.kube.clusters.nodes.operations import NodeOperations
 from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, KERNEL_OVERHEAD, CpuUsage
 from tests.chaos.fake_api import PODS, FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 STARVED = starvation.Contention(other_work_cpu_fraction=0.5, cpu_wait_fraction=0.9)

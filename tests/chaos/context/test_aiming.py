@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from contextlib import suppress
 from typing import Any
 
@@ -10,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context import aim, application
 from evenkeel.chaos.context.aim import Aim, LabelledPods, NamedNode, NamedPod, NamedWorkloads, NamedZone
 from evenkeel.chaos.context.settings import Settings
@@ -28,7 +28,7 @@ from evenkeel.testing import Chaos, aiming
 from tests.chaos.fake_api import PODS, WEB, FakeApi, pod
 from tests.chaos.prove import applications
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 Failed = pytest.fail.Exception
 
@@ -246,8 +246,8 @@ def test_no_eviction_follows_the_rollback(api: FakeApi, chaos: Chaos, monkeypatc
     monkeypatch.setattr(retries, "INTERVAL_S", 0.01)
     api.disruptions_allowed = 0
     with chaos.fault("node-drain", on="node/worker-3", target="blocked"):
-        api.before_request[f"POST {PODS}/web-1/eviction"] = lambda: time.sleep(0.5)
-        time.sleep(0.1)  # so that the block ends with an eviction in flight
+        api.before_request[f"POST {PODS}/web-1/eviction"] = lambda: clock.sleep(0.5)
+        clock.sleep(0.1)  # so that the block ends with an eviction in flight
     assert disruptions(api)[-2:] == [f"POST {PODS}/web-1/eviction", "PATCH /api/v1/nodes/worker-3"]
 
 

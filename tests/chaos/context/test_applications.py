@@ -16,7 +16,7 @@ from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import PODS, FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 WEB = Application("Deployment", "reference", "web")

@@ -20,7 +20,7 @@ from evenkeel.kube.rest import Rest
 from evenkeel.testing import Chaos
 from tests.chaos.fake_api import PODS, TEMPLATE, FakeApi, pod
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 APPS = "/apis/apps/v1/namespaces/reference"
 WEB = Application("Deployment", "reference", "web")

@@ -15,7 +15,7 @@ from evenkeel.testing import Chaos, PodSelector, aiming, all_pods, one_pod
 from tests.chaos.context.test_aiming import disruptions, open_run, refused_objects
 from tests.chaos.fake_api import PODS, FakeApi, pod
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 Failed = pytest.fail.Exception
 ONE, ALL = one_pod("role=a", namespace="reference"), all_pods("role=a", namespace="reference")

@@ -5,13 +5,13 @@ from __future__ import annotations
 import os
 import signal
 import threading
-import time
 from collections.abc import Callable
 from contextlib import suppress
 
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.steps import stop_conditions
@@ -23,7 +23,7 @@ from evenkeel.chaos.safety.monitor import StopCondition
 from evenkeel.testing import Chaos, eventually
 from tests.chaos.fake_api import PODS, FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 Failed = pytest.fail.Exception
 
@@ -166,7 +166,7 @@ def test_a_stop_condition_interrupts_the_test_and_rolls_back_all_blocks(
 ) -> None:
     def sleep_through_the_alert() -> None:
         alert.set()
-        time.sleep(30)
+        clock.sleep(30)
         raise AssertionError
 
     with pytest.raises(Failed, match="stop condition"):
@@ -180,7 +180,7 @@ def test_a_stop_condition_rolls_back_even_if_the_test_ignores_it(
     def ignore_the_alert() -> None:
         with suppress(BaseException):
             alert.set()
-            time.sleep(30)
+            clock.sleep(30)
         assert any(not api.cordoned() for _ in attempts(30, every_s=0.1))
 
     with pytest.raises(Failed, match="stop condition"):
@@ -193,15 +193,16 @@ def test_an_outage_stops_a_block_that_has_no_client(
     api.app_outage_s = 4
     chaos = Chaos(replace(settings, stop_after_outage=1), request)
     with pytest.raises(Failed, match="outage over 1 s"), chaos.fault("pod-kill"):
-        time.sleep(30)
+        clock.sleep(30)
 
 
+@pytest.mark.integration(waits=True)
 def test_no_fault_stays_in_place_without_the_watchdog(api: FakeApi, settings: Settings, chaos: Chaos) -> None:
     def kill_the_watchdog() -> None:
         pid = safety_session.for_cluster(settings.open_cluster()).guard.pid
         assert pid
         os.kill(pid, signal.SIGKILL)
-        time.sleep(30)
+        clock.sleep(30)
         raise AssertionError
 
     with pytest.raises(Failed, match="watchdog"), chaos.fault("node-drain"):
@@ -236,6 +237,6 @@ def test_a_block_that_is_stopped_early_waits_for_the_application_of_its_inner_bl
 
 
 def test_the_time_of_a_recovery_includes_a_slow_injection(api: FakeApi, chaos: Chaos) -> None:
-    api.before_request["PATCH /api/v1/nodes/worker-2"] = lambda: time.sleep(2)
+    api.before_request["PATCH /api/v1/nodes/worker-2"] = lambda: clock.sleep(2)
     with chaos.fault("node-drain") as drain, pytest.raises(Failed):
         drain.wait_for_recovery(within_s=1.9)

@@ -15,7 +15,7 @@ from evenkeel.cli.chaos_text import plan_text
 from tests.chaos import own_files
 from tests.chaos.fake_api import PODS, FakeApi, pod
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 WEB = "Service reference/web (4 Ready pods)"

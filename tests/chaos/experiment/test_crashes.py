@@ -17,7 +17,7 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.cli.main import main
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 WITH_DEFECT = """
 import pkgutil, sys
@@ -55,6 +55,7 @@ def test_a_crash_during_a_fault_is_raised_after_the_rollback(
 @pytest.mark.parametrize(
     "command", ["evenkeel.cli.main:main run", "pytest:main --evenkeel --disable-plugin-autoload -pevenkeel.plugin"]
 )
+@pytest.mark.integration(waits=True)
 def test_a_crash_in_a_fault_ends_the_suite_with_its_own_exit_code(
     settings: Settings, tmp_path: Path, command: str
 ) -> None:

@@ -32,7 +32,7 @@ from evenkeel.kube.clusters.nodes import timer
 from tests.chaos import fake_api
 from tests.chaos.fake_api import PODS, FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 VICTIM = "worker-2"  # runs most pods of the application
@@ -115,7 +115,6 @@ def heal(*options: str) -> tuple[int, str]:
 
 @pytest.mark.parametrize("experiment", ["node-power-cut", "node-reboot"])
 @pytest.mark.parametrize("name", ["worker-4", VICTIM])
-@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
 def test_ready_replacement_node_counts_as_recovery(cloud: FakeCloud, experiment: str, name: str) -> None:
     result = cloud.run(experiment, lambda: cloud.state == "terminated", name)
     assert result.verdict == "pass", result.reason
@@ -130,7 +129,6 @@ def test_a_terminated_instance_without_replacement_fails_the_run_and_blocks_no_l
     assert heal() == (0, "nothing to roll back\n")
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
 def test_an_autoscaler_may_remove_a_drained_node(cloud: FakeCloud) -> None:
     result = cloud.run("node-drain", cloud.api.cordoned, "")
     assert result.verdict == "pass", result.reason
@@ -147,6 +145,7 @@ def test_heal_starts_a_stopped_instance_by_its_recorded_id(
     assert cloud.state == "running"
 
 
+@pytest.mark.integration(waits=True)
 def test_watchdog_starts_a_stopped_instance_by_its_recorded_id(cloud: FakeCloud, journal: Journal) -> None:
     guard = Guard(journal)
     guard.start()

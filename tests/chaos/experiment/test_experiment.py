@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from dataclasses import replace
 from datetime import UTC, datetime
 from pathlib import Path
@@ -10,6 +9,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -24,7 +24,7 @@ from evenkeel.kube.rest import RestError
 from tests.chaos.fake_api import PODS, RUN_LEASE, WRITES, FakeApi
 from tests.chaos.run_process import Run
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 @pytest.fixture
@@ -47,7 +47,6 @@ def is_cleaned_up(api: FakeApi, settings: Settings) -> bool:
     return not leftovers and not any(Journal(path).pending() for path in journal_paths())
 
 
-@pytest.mark.timed
 def test_verified_fault_within_its_limits_passes_and_leaves_nothing_behind(api: FakeApi, settings: Settings) -> None:
     result = runner.run("pod-kill", settings)
     assert (result.verdict, result.fault, result.driver) == ("pass", "F-01", "any"), result.reason
@@ -71,8 +70,6 @@ def test_timestamps_of_an_experiment_are_in_order(settings: Settings) -> None:
     assert instants == sorted(instants, key=str)
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="compares the measured outage with the simulated one of 1 s")
-@pytest.mark.timed
 def test_outage_over_the_limit_fails_with_the_measured_duration(api: FakeApi, settings: Settings) -> None:
     api.app_outage_s = 1.0
     result = runner.run("pod-kill", settings)
@@ -112,13 +109,12 @@ def test_replacement_is_unknown_when_pods_cannot_be_listed(
 
 def cause_outage_during_setup(monkeypatch: pytest.MonkeyPatch, api: FakeApi, lasts_s: float) -> None:
     def set_up(context: ExperimentContext, victim: Victim) -> None:
-        api.app_recovers_at = time.monotonic() + lasts_s
-        time.sleep(0.3)
+        api.app_recovers_at = clock.now() + lasts_s
+        clock.sleep(0.3)
 
     monkeypatch.setattr(pod_kill.PodKill, "requirements", replace(pod_kill.PodKill.requirements, setup=set_up))
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
 def test_failures_during_setup_are_not_attributed_to_the_fault(
     api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -142,8 +138,6 @@ def test_fault_is_not_injected_without_a_baseline_after_setup(
     assert disruptive_requests(api) == []
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
-@pytest.mark.timed
 def test_app_rate_limits_the_probes_of_the_application(api: FakeApi, settings: Settings) -> None:
     result = runner.run("pod-kill", msgspec.structs.replace(settings, app_rate=5))
     requests = {target.name: target.requests for target in result.targets}
@@ -222,7 +216,7 @@ def test_pod_kill_is_refused_when_the_pdb_allows_no_disruption(api: FakeApi, set
 
 
 def test_fault_is_refused_while_another_run_holds_the_lease(api: FakeApi, settings: Settings) -> None:
-    now = datetime.now(UTC).isoformat()
+    now = datetime.fromtimestamp(clock.unix_time(), UTC).isoformat()
     spec = {"holderIdentity": "somebody else", "leaseDurationSeconds": 60, "acquireTime": now, "renewTime": now}
     api.objects[f"{RUN_LEASE}/evenkeel-run"] = {"metadata": {"name": "evenkeel-run"}, "spec": spec}
     message = f"another run is in progress in this cluster: somebody else, since {now[:19]} UTC"
@@ -230,7 +224,6 @@ def test_fault_is_refused_while_another_run_holds_the_lease(api: FakeApi, settin
     assert api.objects[f"{RUN_LEASE}/evenkeel-run"]["spec"] == spec
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
 def test_expired_lease_of_another_run_is_taken_over(api: FakeApi, settings: Settings) -> None:
     spec = {"holderIdentity": "the dead", "leaseDurationSeconds": 60, "renewTime": "2001-01-01T00:00:00Z"}
     api.objects[f"{RUN_LEASE}/evenkeel-run"] = {"metadata": {"name": "evenkeel-run", "uid": "u"}, "spec": spec}
@@ -259,7 +252,6 @@ def test_a_dry_run_names_the_object_and_changes_nothing(api: FakeApi, settings: 
     assert api.changed == []
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
 def test_no_token_and_no_password_is_in_a_file_or_in_the_result(
     api: FakeApi, settings: Settings, tmp_path: Path
 ) -> None:
@@ -280,6 +272,7 @@ def test_the_result_has_the_shape_of_run_json(settings: Settings) -> None:
     assert msgspec.to_builtins(experiment).keys() >= document.keys()
 
 
+@pytest.mark.integration(waits=True)
 def test_pod_fault_does_not_import_the_official_kubernetes_client(api: FakeApi, tmp_path: Path) -> None:
     """Importing the official client takes longer than reading a small cluster."""
     run = Run(api, tmp_path, environment={"PYTHONPROFILEIMPORTTIME": "1"})

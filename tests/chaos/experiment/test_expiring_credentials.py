@@ -22,7 +22,7 @@ from tests.chaos.fake_api import FakeApi
 from tests.chaos.run_process import KILLED, Run
 from tests.kube.access.environment import Plugin
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 def use_exec_plugin(api: FakeApi, settings: Settings, plugin: dict[str, Any]) -> None:
@@ -50,8 +50,6 @@ def test_a_token_that_is_revoked_during_the_fault_is_replaced(api: FakeApi, sett
     assert len(plugin.runs) <= 4
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
-@pytest.mark.timed
 def test_a_token_is_refreshed_before_it_expires(
     api: FakeApi, settings: Settings, plugin: Plugin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -59,8 +57,8 @@ def test_a_token_is_refreshed_before_it_expires(
 
     def nearly_expire() -> None:
         plugin.issue("second")
-        clock = SimpleNamespace(time=lambda: time.time() + 3545, monotonic=time.monotonic)
-        monkeypatch.setattr("evenkeel.kube.connection.credentials.time", clock)
+        later = SimpleNamespace(time=lambda: time.time() + 3545)
+        monkeypatch.setattr("evenkeel.kube.connection.credentials.time", later)
 
     api.before_request[KILLED] = nearly_expire
     result = runner.run("pod-kill", settings)
@@ -108,6 +106,7 @@ def test_a_plugin_that_the_watchdog_could_not_run_refuses_the_fault(
     assert not api.changed
 
 
+@pytest.mark.integration(waits=True)
 def test_the_watchdog_rolls_back_with_merged_files_and_a_plugin_with_relative_arguments(
     api: FakeApi, settings: Settings, plugin: Plugin, tmp_path: Path
 ) -> None:

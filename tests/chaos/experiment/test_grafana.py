@@ -6,7 +6,6 @@ import json
 import socket
 import ssl
 import threading
-import time
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -16,13 +15,14 @@ import msgspec
 import pytest
 
 from evenkeel.base.profile.fields import MonitoringServer, Secret
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.conclusion import grafana
 from evenkeel.chaos.result import Result
 from tests.adversarial.secrets.authority import Authority
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 RESULT = Result(
@@ -101,12 +101,13 @@ def test_a_refused_token_is_a_warning_that_names_the_variable_and_never_the_toke
 
 @pytest.mark.rerun_if_cpu_starved(reason="expects the request to give up within 3 s")
 @pytest.mark.timed
+@pytest.mark.integration(waits=True)
 def test_request_to_an_unresponsive_grafana_times_out(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(grafana, "TIMEOUT_S", 0.2)
     with socket.create_server(("127.0.0.1", 0)) as silent:
-        began = time.monotonic()
+        began = clock.now()
         check = grafana.annotate(MonitoringServer(url=f"http://127.0.0.1:{silent.getsockname()[1]}"), RESULT)
-        assert time.monotonic() - began < 3
+        assert clock.now() - began < 3
     assert check is not None
     assert "no response" in check.message
     assert not check.affects_verdict

@@ -11,7 +11,7 @@ from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.testing import Chaos
 from tests.chaos.fake_api import PODS, TEMPLATE, WEB, FakeApi, pod
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 BOTH = "reference/web,reference/half"
 

@@ -22,7 +22,7 @@ from evenkeel.kube.clusters.cluster import Capability
 from tests.chaos.fake_api import FakeApi, kube_proxy
 from tests.chaos.permissions import covers, required_permission
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 ROLE_FILE = Path(__file__).parents[3] / "deploy" / "rbac" / "disruptor.yaml"
@@ -125,7 +125,6 @@ def test_missing_permission_is_found_before_anything_is_changed(api: FakeApi, se
     assert api.changed == []
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
 def test_existing_run_namespace_needs_no_permission_to_create_namespaces(api: FakeApi, settings: Settings) -> None:
     api.objects["/api/v1/namespaces/evenkeel"] = {"metadata": {"name": "evenkeel"}}
     api.forbidden = {"create namespaces", "delete namespaces"}

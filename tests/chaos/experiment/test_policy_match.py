@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from evenkeel.chaos.experiment import runner
 from tests.chaos.fake_api import PODS, FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 LISTED = ("services", "statefulsets", "daemonsets", "replicasets", "replicationcontrollers", "jobs", "cronjobs")
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 import json
 import math
 import threading
-import time
 from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 from typer.testing import CliRunner
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -25,7 +25,7 @@ from evenkeel.cli import prove
 from tests.chaos.fake_api import FakeApi
 from tests.prometheus.server import serving
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 PATCH_BUSIEST_NODE = "PATCH /api/v1/nodes/worker-2"
@@ -159,8 +159,8 @@ def test_a_change_in_flight_is_completed_and_no_other_begins() -> None:
             with monitor.change():
                 in_flight.set()
                 while monitor.trigger is None:
-                    time.sleep(0.01)
-                time.sleep(0.3)
+                    clock.sleep(0.01)
+                clock.sleep(0.3)
                 completed.append(number)
 
     condition = StopCondition("test", lambda: "met" if in_flight.wait() else "")

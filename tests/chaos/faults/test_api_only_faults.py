@@ -12,7 +12,7 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults import catalogue
 from tests.chaos.fake_api import PODS, FakeApi, kube_proxy
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 SYSTEM_PODS = "/api/v1/namespaces/kube-system/pods"
@@ -40,7 +40,6 @@ def test_fault_without_its_capabilities_is_not_applicable_with_the_reason(
     assert api.changed == []
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
 def test_node_pods_kill_deletes_exactly_the_pods_of_one_node(api: FakeApi, settings: Settings) -> None:
     before = {pod["metadata"]["name"]: pod["spec"]["nodeName"] for pod in api.list_objects(PODS)}
     result = runner.run("node-pods-kill", settings)

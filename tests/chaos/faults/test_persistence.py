@@ -27,7 +27,7 @@ def test_every_fault_with_a_rollback_is_an_event_or_can_tell_whether_it_lasts() 
     assert unchecked == EVENTS
 
 
-@pytest.mark.integration(waits=True)
+@pytest.mark.integration(simulated=True)
 def test_a_drain_is_unknown_if_somebody_else_uncordons_the_node(
     api: FakeApi, settings: Settings, request: pytest.FixtureRequest
 ) -> None:

@@ -18,7 +18,7 @@ from evenkeel.chaos.result import Check
 from evenkeel.kube.client import Client
 from evenkeel.kube.rest import Rest, RestError
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration
 
 
 WatchEvents = list[dict[str, Any]]
@@ -64,7 +64,7 @@ class LeaseServer:
                 pass
 
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        threading.Thread(target=self.server.serve_forever, args=[0.01], daemon=True).start()
 
     def chunks(self) -> list[bytes]:
         text = "".join(json.dumps(event) + "\n" for event in self.events).encode()

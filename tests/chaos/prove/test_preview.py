@@ -20,7 +20,7 @@ from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.fake_api import PODS
 from tests.model.impact.clusters import SLEEPS, node, snapshot
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 READY = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
 

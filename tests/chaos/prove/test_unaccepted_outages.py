@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import dataclasses
-import time
 from functools import partial
 from math import inf
 from types import SimpleNamespace
@@ -15,6 +14,7 @@ from msgspec.structs import replace
 from evenkeel.base import profile
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, WeaknessKind
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.experiment_run import Injection
@@ -88,17 +88,17 @@ def test_a_stopped_fault_confirms_its_weakness_without_a_second_outage():
     assert (len(run.faults), run.exit_code) == (1, 1)
 
 
-@pytest.mark.integration(waits=True)
+@pytest.mark.integration(simulated=True)
 def test_a_stopped_fault_of_a_plan_keeps_its_trial(api, settings, monkeypatch):
     monkeypatch.setattr(ongoing_outages, "CLEARLY_OVER_S", 0.0)
     monkeypatch.setattr(execution, "WATCH_S", 0.0)
     web = "reference/web"
     shop = application(service(web, cell(Scenario.POD, allowed_s=1), replicas=4))
     probe = requests(web)
-    api.replaces_pods, api.app_outage_s, start = False, 3600, time.monotonic() - 5
+    api.replaces_pods, api.app_outage_s, start = False, 3600, clock.now() - 5
 
     def sent():
-        now, killed = time.monotonic(), api.app_recovers_at - api.app_outage_s if api.app_recovers_at else inf
+        now, killed = clock.now(), api.app_recovers_at - api.app_outage_s if api.app_recovers_at else inf
         times = (start + seq / RATE for seq in range(int((now - start) * RATE)))
         calls = [Call(probe.name, at, 0.01, "refused" if at > killed else "") for at in times]
         return [dataclasses.replace(probe, history=CallHistory(calls, start, now))]

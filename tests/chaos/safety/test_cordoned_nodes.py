@@ -10,7 +10,7 @@ from evenkeel.chaos.experiment.steps import injection, preparation
 from evenkeel.chaos.safety.preflight import RefusedError
 from tests.chaos.fake_api import PODS, FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 TIED = {"nodeSelector": {"disk": "ssd"}}
 

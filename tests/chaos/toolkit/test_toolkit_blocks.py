@@ -28,7 +28,7 @@ from tests.chaos.own_files import hypothesis, python, shell, with_disposable_dat
 from tests.chaos.run_process import ROOT
 from tests.chaos.short_waits import SHORT_WAITS
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 Failed = pytest.fail.Exception
 CORDON = python("chaosk8s.node.actions.cordon_node", name="worker-1")
@@ -117,6 +117,7 @@ def test_the_test_fails_if_chaos_toolkit_ends_within_the_block(chaos: Chaos, tmp
 
 
 @pytest.mark.usefixtures("chaos")
+@pytest.mark.integration(waits=True)
 def test_a_file_beside_a_killed_test_is_rolled_back_once(api: FakeApi, tmp_path: Path) -> None:
     (tmp_path / "e2e").mkdir()
     logging_file(tmp_path / "e2e")

@@ -72,7 +72,7 @@ class _SharedLoop:
     def get(self) -> asyncio.AbstractEventLoop:
         """Return the loop, or a new one if a call that was cancelled still blocks it."""
         with self._lock:
-            if self._loop is None or not self._responsive.wait(BLOCKED_LOOP_S):
+            if self._loop is None or not clock.wait(self._responsive, BLOCKED_LOOP_S):
                 self._loop = asyncio.new_event_loop()
                 self._responsive.set()
                 threading.Thread(target=self._loop.run_forever, name="evenkeel-loop", daemon=True).start()

@@ -5,16 +5,16 @@ from __future__ import annotations
 import asyncio
 import socket
 import threading
-import time
 from collections.abc import Callable
 
 import pytest
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.functions import burst
 from evenkeel.chaos.clients.functions.journeys import Journey
 from evenkeel.testing import eventually
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 def test_a_burst_is_bounded_and_the_work_of_its_calls_is_checked(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -38,7 +38,7 @@ def test_a_burst_is_bounded_and_the_work_of_its_calls_is_checked(monkeypatch: py
     finally:
         released.set()
         journey.stop()
-    assert (len(journey.history(0).calls), journey.settle(time.monotonic(), 0).lost) == (1, 1 + burst.CALLS)
+    assert (len(journey.history(0).calls), journey.settle(clock.now(), 0).lost) == (1, 1 + burst.CALLS)
 
 
 def test_a_stopped_burst_begins_no_further_call() -> None:

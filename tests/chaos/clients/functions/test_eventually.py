@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import threading
-import time
 from collections.abc import Callable
 from typing import Any
 
 import pytest
 
+from evenkeel.base.timing import clock
 from evenkeel.testing import consistently, eventually
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 Failed = pytest.fail.Exception
 
@@ -28,10 +28,10 @@ def test_the_failure_shows_the_last_value_or_exception(condition: Callable[[], o
         eventually(condition, within_s=1)
 
 
-@pytest.mark.parametrize("takes_s", [0.2, None])
-def test_a_condition_that_is_true_too_late_or_hangs_fails(never: threading.Event, takes_s: float | None) -> None:
+@pytest.mark.parametrize("takes_s", [0.2, 999])
+def test_a_condition_that_is_true_too_late_or_hangs_fails(never: threading.Event, takes_s: float) -> None:
     with pytest.raises(Failed):
-        eventually(lambda: not never.wait(takes_s), within_s=0.1)
+        eventually(lambda: not clock.wait(never, takes_s), within_s=0.1)
 
 
 @pytest.mark.parametrize(
@@ -55,12 +55,13 @@ def test_what_ends_a_test_is_not_retried(error: type[BaseException]) -> None:
         eventually(condition, within_s=30)
 
 
+@pytest.mark.integration(waits=True)
 def test_a_lasting_condition_is_checked_at_both_ends_of_its_period() -> None:
     calls = []
 
     async def count() -> int:
         await asyncio.sleep(0 if calls else 0.3)
-        calls.append(time.monotonic())
+        calls.append(clock.now())
         return len(calls)
 
     assert consistently(count, for_s=0.2) == len(calls)

@@ -9,7 +9,6 @@ import signal
 import subprocess
 import sys
 import threading
-import time
 from collections.abc import Callable
 from contextlib import closing, suppress
 from functools import partial
@@ -18,11 +17,12 @@ from http.client import HTTPConnection
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.testing import Chaos, eventually
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 Failed = pytest.fail.Exception
 SERVER = """
@@ -90,7 +90,7 @@ def test_slow_calls_stay_in_one_thread_and_end_with_the_block(chaos: Chaos) -> N
     threads = []
 
     def call() -> None:
-        time.sleep(0.05)
+        clock.sleep(0.05)
         threads.append(threading.current_thread())
 
     with chaos.client(call, rate=100) as calls:
@@ -99,6 +99,7 @@ def test_slow_calls_stay_in_one_thread_and_end_with_the_block(chaos: Chaos) -> N
     assert (len(set(threads)), calls.succeeded, calls.success_rate) == (1, len(threads) - 1, 1)
 
 
+@pytest.mark.integration(waits=True)
 def test_an_async_client_runs_while_the_loop_of_an_async_test_stands_still(chaos: Chaos) -> None:
     async def test() -> bool:
         with chaos.client(lambda: asyncio.sleep(0.01)) as calls:
@@ -151,6 +152,7 @@ def test_an_interruption_does_not_wait_for_a_call(chaos: Chaos, never: threading
         assert calls.failed == 0
 
 
+@pytest.mark.integration(waits=True)
 def test_a_client_that_could_not_run_does_not_claim_that_nothing_failed(request: pytest.FixtureRequest) -> None:
     with Chaos(Settings(), request).client(list) as calls:
         ctypes.PyDLL(None).usleep(1_300_000)  # holds the interpreter's lock
@@ -162,6 +164,7 @@ def test_a_client_that_could_not_run_does_not_claim_that_nothing_failed(request:
 
 @pytest.mark.timed
 @pytest.mark.parametrize("timeout_s", [0.6, 5])
+@pytest.mark.integration(waits=True)
 def test_the_outage_is_as_long_as_a_real_server_was_stopped(chaos: Chaos, timeout_s: float) -> None:
     def get() -> None:
         with closing(HTTPConnection("127.0.0.1", port)) as connection:
@@ -174,9 +177,9 @@ def test_the_outage_is_as_long_as_a_real_server_was_stopped(chaos: Chaos, timeou
             port = int(server.stdout.readline())
             with chaos.client(get, rate=20, timeout_s=timeout_s) as calls:
                 server.send_signal(signal.SIGSTOP)
-                stopped = time.monotonic()
-                time.sleep(2)
-                stopped_s = time.monotonic() - stopped
+                stopped = clock.now()
+                clock.sleep(2)
+                stopped_s = clock.now() - stopped
                 server.send_signal(signal.SIGCONT)
                 eventually(calls.succeeding, within_s=30)
         finally:
@@ -207,7 +210,7 @@ def test_an_outage_that_only_a_client_sees_stops_the_fault(
     chaos = Chaos(replace(settings, stop_after_outage=2), request)
     client = chaos.client(lambda: not api.cordoned(), name="search")
     with pytest.raises(Failed, match="search has been out"), client, chaos.fault("node-drain"):
-        time.sleep(30)
+        clock.sleep(30)
     assert api.cordoned() == []
 
 

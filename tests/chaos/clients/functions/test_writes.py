@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import ExitStack
 from itertools import cycle
@@ -12,11 +11,12 @@ from typing import Any
 
 import pytest
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.testing import Chaos, DataStore, Writes, eventually
 from tests.chaos.clients.data import servers
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 def written(chaos: Chaos, write: Callable[[int], object], read_back: Callable[[], Any]) -> Writes:
@@ -97,13 +97,14 @@ def test_a_fault_can_lose_earlier_writes_but_no_later_ones(chaos: Chaos) -> None
     rows: list[int] = []
     with chaos.writes(rows.append, read_back=lambda: rows[1:-1], rate=200) as writes:
         eventually(lambda: len(rows) > 3, within_s=5)
-        now = time.monotonic()
+        now = clock.now()
         count = len(rows)
         eventually(lambda: len(rows) > count + 3, within_s=5)
     during = writes.during(SimpleNamespace(times=FaultTimes(injected=now, proven=now, effects_ended=now)))
     assert (during.lost, during.duplicated, writes.lost) == ([rows[0]], [], [rows[0], rows[-1]])
 
 
+@pytest.mark.integration(waits=True)
 def test_a_data_store_shows_what_a_real_server_has_lost_until_it_is_closed(chaos: Chaos) -> None:
     client = pytest.importorskip("redis", reason="redis is not installed: the extra `redis`")
     with servers.folder() as home, ExitStack() as cleanup:

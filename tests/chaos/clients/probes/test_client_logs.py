@@ -1,18 +1,17 @@
 """A client's log is read during the experiment and once more at the end. Whatever it lacks is unknown.
 
-The client is the shipped prober as a local process, and the fake API server serves its log.
+The client is simulated, or in real time the shipped prober as a local process. The fake API server serves its log.
 """
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.checks.in_cluster import mark_incomplete, worst_result
-from evenkeel.chaos.clients.probes import client as clients
 from evenkeel.chaos.clients.probes import placements, routes
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Target
@@ -21,20 +20,19 @@ from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import OWN_PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 @pytest.fixture
-def client(api: FakeApi, kubelet: FakeKubelet, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Client]:
+def client(api: FakeApi, kubelet: FakeKubelet, tmp_path: Path) -> Iterator[Client]:
     """Yield a started client that probes DNS, once its first log line has been read."""
-    monkeypatch.setattr(clients, "FINAL_LOG_READ_TIMEOUT_S", 1.0)
     rest = Rest.for_cluster(KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake"))
     dns_client = Client(rest, "run-1", placements.find(rest, ())[0], [routes.DNS_TARGET])
     dns_client.create_pod(60)
     dns_client.start()
-    deadline = time.monotonic() + 60
-    while dns_client.last_line_at < 0 and time.monotonic() < deadline:
-        time.sleep(0.05)
+    deadline = clock.now() + 60
+    while dns_client.last_line_at < 0 and clock.now() < deadline:
+        clock.sleep(0.05)
     yield dns_client
     dns_client.stop()
 
@@ -80,19 +78,18 @@ def test_client_with_an_incomplete_log_reports_the_reason(
 ) -> None:
     client.stop()
     failure(kubelet, client, api)
-    client.read_back(time.monotonic() + 0.5)
+    client.read_back(clock.now() + 0.5)
     assert message in client.log_problem
 
 
-@pytest.mark.timed
 def test_samples_written_while_the_log_was_unreadable_are_read_later(
     kubelet: FakeKubelet, client: Client, tmp_path: Path
 ) -> None:
     read_log = kubelet.log
     fail_log_requests(kubelet, client, FakeApi.__new__(FakeApi))
-    time.sleep(1.5)
+    clock.sleep(1.5)
     kubelet.log = read_log  # type: ignore[method-assign]
-    until = time.monotonic()
+    until = clock.now()
     client.read_back(until)
     assert client.log_problem == ""
     samples = client.recording().samples["dns"]
@@ -102,10 +99,11 @@ def test_samples_written_while_the_log_was_unreadable_are_read_later(
 
 @pytest.mark.rerun_if_cpu_starved(reason="compares the age of the last log line with 5 s")
 @pytest.mark.timed
+@pytest.mark.integration(waits=True)
 def test_client_clock_is_mapped_to_the_local_clock_from_its_log(client: Client, kubelet: FakeKubelet) -> None:
-    before = time.monotonic()
+    before = clock.now()
     client.read_log()
-    assert client.last_line_at <= time.monotonic()
+    assert client.last_line_at <= clock.now()
     assert before - client.last_line_at < client.clock_error_s + 5  # a busy machine holds up the program
 
 

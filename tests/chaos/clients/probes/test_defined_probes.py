@@ -21,6 +21,7 @@ from evenkeel.audit.header import profile_header
 from evenkeel.base import profile
 from evenkeel.base.result.probe_summary import REACHABLE_ONLY
 from evenkeel.base.result.services import Evidence
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.probes import health, user_probes
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -40,7 +41,7 @@ from tests.chaos.fake_api import FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, create_service
 from tests.run_files import content_of
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 SECRET = "s3cr3t"
@@ -73,13 +74,14 @@ def probe_results(result: Result) -> dict[str, tuple[bool, bool]]:
     }
 
 
+@pytest.mark.integration(waits=True)
 def test_a_real_request_sees_the_outage_that_a_connect_misses_and_leaks_nothing(
     api: FakeApi, settings: Settings, kubelet: FakeKubelet, tmp_path: Path
 ) -> None:
     api.app_outage_s = 3
     objects: dict[str, Any] = {}
     api.before_request["DELETE /api/v1/namespaces/reference/pods/web-0"] = lambda: objects.update(api.objects)
-    with http_server(lambda _: response(500 if time.monotonic() < api.app_recovers_at else 201)) as (port, requests):
+    with http_server(lambda _: response(500 if clock.now() < api.app_recovers_at else 201)) as (port, requests):
         create_service(api, "web", ports=[{"port": port}])
         result = runner.run("pod-kill", with_probes(settings, ORDER, {"type": "tcp"}, budgets={"F-01": {"app": 1}}))
     assert probe_results(result) == {"POST /orders": (True, True), "TCP connect": (False, False)}, result.reason
@@ -106,13 +108,13 @@ def test_clients_whose_log_stalls_during_an_outage_do_not_end_the_observation(
     read_log = kubelet.log
 
     def stalling(pod: str, lines: int) -> tuple[int, Any]:
-        stalled = api.app_recovers_at - 4 < time.monotonic() < api.app_recovers_at
+        stalled = api.app_recovers_at - 4 < clock.now() < api.app_recovers_at
         return (500, {"message": "the kubelet does not respond"}) if stalled else read_log(pod, lines)
 
     monkeypatch.setattr(kubelet, "log", stalling)
     monkeypatch.setattr(clients, "MAX_LAG_S", 1.0)
     chosen, fault = runner.find_experiment("pod-kill")
-    with http_server(lambda _: response(500 if time.monotonic() < api.app_recovers_at else 201)) as (port, _):
+    with http_server(lambda _: response(500 if clock.now() < api.app_recovers_at else 201)) as (port, _):
         create_service(api, "web", ports=[{"port": port}])
         result = run(replace(chosen, observe_s=(0.8, 30)), with_probes(settings, ORDER), fault)
     assert result.injected, result.reason
@@ -130,6 +132,7 @@ def test_a_probe_names_its_grpc_service_and_the_name_in_its_certificate(api: Fak
     assert [target.tls.server_name for target in targets.outside] == ["shop.example"]
 
 
+@pytest.mark.integration(waits=True)
 def test_a_grpc_readiness_probe_is_used_by_default_and_shows_only_reachability(
     api: FakeApi, settings: Settings, kubelet: FakeKubelet
 ) -> None:
@@ -175,9 +178,10 @@ def test_the_default_request_has_the_headers_of_the_readiness_probe_and_unsent_p
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="expects requests of 1.3 s to finish within their timeout of 4 s")
+@pytest.mark.integration(waits=True)
 def test_a_slow_request_within_its_timeout_is_no_outage(api: FakeApi, settings: Settings, kubelet: FakeKubelet) -> None:
     def slowly(_: Request) -> list[bytes]:
-        time.sleep(1.3)
+        clock.sleep(1.3)
         return response()
 
     with http_server(slowly) as (port, _):
@@ -189,6 +193,7 @@ def test_a_slow_request_within_its_timeout_is_no_outage(api: FakeApi, settings: 
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="expects every probe to stay within its outage limit")
+@pytest.mark.integration(waits=True)
 def test_each_url_has_its_own_tls_and_credentials_and_none_of_the_kubeconfig(
     api: FakeApi, settings: Settings, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -250,6 +255,7 @@ def test_each_url_has_its_own_tls_and_credentials_and_none_of_the_kubeconfig(
     }
 
 
+@pytest.mark.integration(waits=True)
 def test_through_the_service_proxy_an_outage_of_the_api_is_not_that_of_the_service(
     api: FakeApi, settings: Settings
 ) -> None:
@@ -259,7 +265,7 @@ def test_through_the_service_proxy_an_outage_of_the_api_is_not_that_of_the_servi
 
     def interrupt_api() -> None:
         api.down = True
-        time.sleep(2)
+        clock.sleep(2)
         api.down = False
 
     api.before_request["DELETE /api/v1/namespaces/reference/pods/web-0"] = interrupt_api

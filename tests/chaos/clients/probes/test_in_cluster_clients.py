@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import signal
 import threading
-import time
 from collections.abc import Callable
 from pathlib import Path
 from urllib.parse import urlsplit
@@ -15,6 +14,7 @@ from urllib.parse import urlsplit
 import msgspec
 import pytest
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.prober.inside import build
 from evenkeel.chaos.clients.probes import client
 from evenkeel.chaos.context.settings import Settings
@@ -27,7 +27,7 @@ from tests.chaos.fake_api import OWN_PODS, PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, create_service
 from tests.chaos.run_process import Run
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 KILLED = f"DELETE {PODS}/web-0"
@@ -59,17 +59,15 @@ def after_injection(api: FakeApi, action: Callable[[], None], after_s: float = 0
     """Call `action` in a thread, `after_s` seconds after the injection."""
 
     def wait() -> None:
-        deadline = time.monotonic() + 60
-        while KILLED not in api.changed and time.monotonic() < deadline:
-            time.sleep(0.01)
-        time.sleep(after_s)
+        deadline = clock.now() + 60
+        while KILLED not in api.changed and clock.now() < deadline:
+            clock.sleep(0.01)
+        clock.sleep(after_s)
         action()
 
     threading.Thread(target=wait, daemon=True).start()
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="compares the measured outage with the simulated one of 2.5 s")
-@pytest.mark.timed
 def test_outage_is_measured_without_an_external_address(
     api: FakeApi, settings: Settings, kubelet: FakeKubelet, tmp_path: Path
 ) -> None:
@@ -83,6 +81,7 @@ def test_outage_is_measured_without_an_external_address(
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
+@pytest.mark.integration(waits=True)
 def test_available_service_passes_and_no_client_pod_is_left(
     api: FakeApi, settings: Settings, kubelet: FakeKubelet, tmp_path: Path
 ) -> None:
@@ -109,6 +108,7 @@ def test_nothing_is_changed_if_the_prober_cannot_be_built(
     assert not api.changed
 
 
+@pytest.mark.integration(waits=True)
 def test_a_run_that_was_killed_leaves_no_pod(
     api: FakeApi, settings: Settings, kubelet: FakeKubelet, tmp_path: Path
 ) -> None:
@@ -173,7 +173,6 @@ def test_missing_permission_is_reported_before_anything_is_created(api: FakeApi,
     assert api.changed == []
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="expects a PASS, which needs outages and recovery times within their limits")
 def test_each_of_several_applications_is_measured(api: FakeApi, settings: Settings, kubelet: FakeKubelet) -> None:
     port = urlsplit(api.url).port
     db = {"matchLabels": {"app": "db"}}

@@ -1,14 +1,14 @@
-"""Probe pods are replaced when they are lost, and leave nothing behind. The shipped prober runs in them."""
+"""Probe pods are replaced when they are lost, and leave nothing behind."""
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 
+from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.checks.series import OutageSeries
 from evenkeel.chaos.clients.probes import supervision
@@ -21,7 +21,7 @@ from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.fake_api import OWN_PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 @dataclass
@@ -37,10 +37,10 @@ class Rig:
 
     def start(self) -> OutageSeries:
         self.pods.start()
-        return OutageSeries(self.target, time.monotonic())
+        return OutageSeries(self.target, clock.now())
 
     def finish(self, series: OutageSeries) -> None:
-        until = time.monotonic()
+        until = clock.now()
         self.pods.finish(until)
         assert not self.pods.ended_early
         for probe_sample in sample.stream(self.pods.path):
@@ -63,6 +63,7 @@ def rig(api: FakeApi, kubelet: FakeKubelet, state: Path, tmp_path: Path) -> Iter
     assert not [path for path in api.objects if "/namespaces/evenkeel" in path]
 
 
+@pytest.mark.integration(waits=True)
 def test_pods_leave_a_cordoned_node_without_a_gap(rig: Rig) -> None:
     series = rig.start()
     drained = next(iter(rig.running().values()))
@@ -87,7 +88,7 @@ def test_the_loss_of_all_pods_is_a_gap_until_new_ones_run(rig: Rig, kubelet: Fak
 def test_what_pods_see_while_the_api_is_down_is_read_afterwards(rig: Rig) -> None:
     series = rig.start()
     rig.api.down = True
-    time.sleep(7)
+    clock.sleep(7)
     rig.api.down = False
     rig.finish(series)
     assert series.holes == []
@@ -101,12 +102,11 @@ def test_a_missing_permission_is_refused_before_anything_is_created(rig: Rig) ->
     assert rig.api.changed == []
 
 
-@pytest.mark.nightly(part="standalone")
 def test_old_pods_are_renewed_and_their_samples_freed(rig: Rig, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(supervision, "RENEW_AFTER_S", 30.0)
     series = rig.start()
     first = rig.running()
-    time.sleep(29)
+    clock.sleep(29)
     assert max(len(client.recording().samples["web"]) for client in rig.pods.clients()) < 220
     assert wait_until(lambda: not first.keys() & rig.running().keys(), 30)
     rig.finish(series)
