@@ -20,7 +20,6 @@ from evenkeel.report.changes import ControlChange, FindingChange
 DURATION_KINDS = ("outage", "time", "step")
 NOT_RUN = "not run"
 NOT_SEEN = "not seen"
-NOT_RECORDED = "not recorded"  # by the version that made the run
 
 
 class Timing(Struct, frozen=True, kw_only=True):
@@ -149,15 +148,9 @@ def _numbered(experiments: Sequence[Experiment]) -> dict[tuple[str, str, int], E
 
 
 def _compare_fault(pair: Pair, runs: tuple[Run, Run]) -> FaultComparison:
-    """Compare one fault in both runs.
-
-    Files of earlier versions have no event names and no component for checks. A value that is missing in a comparison
-    with such a file is therefore "not recorded" instead of "not seen".
-    """
     experiment = next(e for e in pair if e is not None)
     old_timings, new_timings = ({} if e is None else timings(e, run) for e, run in zip(pair, runs, strict=True))
-    unseen = NOT_SEEN if all(phase.event for e in pair if e is not None for phase in e.phases) else NOT_RECORDED
-    missing = [Timing(missing_reason=NOT_RUN if e is None else unseen) for e in pair]
+    missing = [Timing(missing_reason=NOT_RUN if e is None else NOT_SEEN) for e in pair]
     rows = []
     for kind, label in sorted(old_timings | new_timings, key=lambda key: DURATION_KINDS.index(key[0])):
         both = old_timings.get((kind, label), missing[0]), new_timings.get((kind, label), missing[1])
@@ -220,9 +213,8 @@ def _steps(experiment: Experiment, run: Run) -> dict[str, float]:
     roles = {node.name: node.role for node in run.cluster.nodes}
     offsets_s: dict[str, float] = {}
     for phase in experiment.phases:
-        if phase.event:
-            role = roles.get(phase.node)
-            step = f"{phase.kind}: {phase.event}{_component_suffix(phase.subject)}" + (f" ({role})" if role else "")
-            choose = max if phase.kind == "recovered" else min
-            offsets_s[step] = choose(phase.since_injection_s, offsets_s.get(step, phase.since_injection_s))
+        role = roles.get(phase.node)
+        step = f"{phase.kind}: {phase.event}{_component_suffix(phase.subject)}" + (f" ({role})" if role else "")
+        choose = max if phase.kind == "recovered" else min
+        offsets_s[step] = choose(phase.since_injection_s, offsets_s.get(step, phase.since_injection_s))
     return offsets_s

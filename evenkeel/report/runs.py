@@ -23,6 +23,7 @@ import msgspec
 from evenkeel.base.confidentiality.private_files import DIRECTORY_MODE, write_atomically
 from evenkeel.base.inputs import bounded_file, work_tree
 from evenkeel.base.inputs.limits import MAX_RESPONSE_MIB, MIB
+from evenkeel.base.result import migrations
 from evenkeel.base.result.model import Cluster, Matrix, Run, State, Summary, encode
 from evenkeel.base.result.plan import PlanResult
 from evenkeel.report.changes import share_tests
@@ -178,7 +179,7 @@ def decode_run(content: bytes, name: object, kind: type[T]) -> T:
         NoRunError: The content is not JSON or does not match the schema.
     """
     try:
-        return msgspec.json.decode(content, type=kind)
+        return migrations.decode(content, kind)
     except msgspec.ValidationError as error:
         raise NoRunError(f"{name}: not an evenkeel.run/v1 file: {error}") from error
     except msgspec.DecodeError as error:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import (
     Cause,
     Cell,
@@ -25,6 +26,7 @@ TWO_REPLICAS_PATCH = {
     "spec": {"replicas": 2},
 }
 SINGLE_REPLICA = Cause(
+    code=CauseCode.SINGLE_REPLICA,
     object="Deployment shop/cart",
     what="runs one pod",
     remedy="Run two pods",
@@ -34,13 +36,17 @@ SINGLE_REPLICA = Cause(
 )
 CLEARED = FixEstimate(changes=[SINGLE_REPLICA], clears=True)
 BLOCKING_PDB = Cause(
+    code=CauseCode.BUDGET_BLOCKS_EVICTIONS,
     object="PodDisruptionBudget shop/pay",
     what="allows no eviction",
     remedy="Let the disruption budget allow one eviction",
     controls=["APP-13"],
 )
 SLOW_NODE_DETECTION = Cause(
-    object="the control plane", what="sends requests to a dead node's pods for 50 s", controls=["SYS-30"]
+    code=CauseCode.SLOW_NODE_FAILURE_DETECTION,
+    object="the control plane",
+    what="sends requests to a dead node's pods for 50 s",
+    controls=["SYS-30"],
 )
 
 
@@ -131,7 +137,14 @@ def with_dependencies(namespace: str = "shop") -> list[Row]:
         possible = chain[0] == "web"
         cell = replace(
             outage_cell(Scenario.NODE, 358, possible=possible),
-            causes=[Cause(object=f"StatefulSet {namespace}/postgres", what="runs one pod", remedy="Add a standby")],
+            causes=[
+                Cause(
+                    code=CauseCode.SINGLE_REPLICA,
+                    object=f"StatefulSet {namespace}/postgres",
+                    what="runs one pod",
+                    remedy="Add a standby",
+                )
+            ],
             chain=names if len(names) > 1 else [],
             by_target={"Node a": TargetImpact(effect=Effect.OUT, seconds=358, possible=possible)},
         )

@@ -7,6 +7,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from evenkeel.base.result import plan
+from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Cause, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.base.result.measurement import with_measurements
 from evenkeel.base.result.model import Cluster, Run, State, Verdict
@@ -16,7 +17,9 @@ from tests.report.example_matrix import outage_cell
 from tests.report.measurements import experiment, target
 
 STARTED = "2026-01-31T09:30:00.000Z"
-ONE_NODE = Cause(object="the control plane", what="has one node", remedy="Run three control-plane nodes")
+ONE_NODE = Cause(
+    code=CauseCode.SINGLE_NODE, object="the control plane", what="has one node", remedy="Run three control-plane nodes"
+)
 CUT = Weakness(
     WeaknessKind.CUT_AT_SHUTDOWN,
     "shop/cart",

@@ -331,7 +331,9 @@ def _experiment(
 
 
 def _phase(kind: str, at: float, since: float, what: str) -> Phase:
-    return Phase(kind=kind, at=_timestamp_at(at + since), since_injection_s=since, what=what)
+    return Phase(
+        kind=kind, at=_timestamp_at(at + since), since_injection_s=since, event=what.replace(" ", "-"), what=what
+    )
 
 
 def _pod_kill() -> Experiment:

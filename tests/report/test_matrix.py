@@ -7,6 +7,7 @@ from collections.abc import Callable
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Cause, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.base.result.model import Control, Finding, Run, Verdict
 from evenkeel.report import html, markdown, matrix
@@ -115,7 +116,7 @@ def test_headline_does_not_claim_safety_when_cells_are_unknown() -> None:
 
 def test_fixes_for_total_outages_rank_above_all_others() -> None:
     def row(remedy: str, effect: Effect, loss: Scenario = Scenario.NODE, *, possible: bool = False) -> Row:
-        causes = [Cause(object="it", what="", remedy=remedy)]
+        causes = [Cause(code=CauseCode.SINGLE_REPLICA, object="it", what="", remedy=remedy)]
         return Row(
             name=remedy,
             cells=[
@@ -181,7 +182,13 @@ def test_fix_gets_credit_for_an_entry_point_whose_cell_shows_another_cause() -> 
 
 def test_causes_that_are_waived_or_cannot_be_changed_are_not_offered_as_fixes() -> None:
     cell = outage_cell(Scenario.NODE, 358)
-    managed = replace(cell, causes=[Cause(object="the control plane", what="is slow"), *cell.causes])
+    managed = replace(
+        cell,
+        causes=[
+            Cause(code=CauseCode.SLOW_NODE_FAILURE_DETECTION, object="the control plane", what="is slow"),
+            *cell.causes,
+        ],
+    )
     assert rank_fixes([Row(name="web", cells=[managed, replace(cell, waived=True)])], []) == []
 
 
@@ -231,7 +238,13 @@ def test_every_report_shows_the_dependencies_that_an_ok_may_be_missing(run: Run,
 
 
 def test_a_fix_names_only_the_controls_that_report_its_object() -> None:
-    cause = Cause(object="StatefulSet shop/redis", what="runs one pod", remedy="Add one", controls=["LCM-12", "LCM-17"])
+    cause = Cause(
+        code=CauseCode.SINGLE_REPLICA,
+        object="StatefulSet shop/redis",
+        what="runs one pod",
+        remedy="Add one",
+        controls=["LCM-12", "LCM-17"],
+    )
     row = Row(name="shop/redis", cells=[Cell(scenario=Scenario.NODE, effect=Effect.OUT, allowed_s=5, causes=[cause])])
     controls = [
         Control(id=control, title="", verdict=Verdict.FAIL, findings=[Finding(object=name)])

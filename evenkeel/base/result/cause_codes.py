@@ -11,8 +11,6 @@ from enum import StrEnum
 class CauseCode(StrEnum):
     """The kind of a cause. With the cause's object, it identifies the cause from one run to the next."""
 
-    NONE = ""  # in the files of earlier versions
-
     # Too few pods, or pods that fail together
     SINGLE_REPLICA = "single-replica"
     UNMANAGED_POD = "unmanaged-pod"
@@ -135,6 +133,7 @@ class CauseCode(StrEnum):
 
     # Causes that the simulation does not find
     DOWN_NOW = "down-now"
+    NOT_PREDICTED = "not-predicted"
     OVER_LIMIT = "over-limit"
     SEEN_IN_REHEARSAL = "seen-in-rehearsal"
 

@@ -243,7 +243,7 @@ class Cause(Struct, kw_only=True, frozen=True):
 
     object: Annotated[str, Meta(description="kind, namespace and name", examples=["Deployment shop/cart"])]
     what: Annotated[str, Meta(examples=["runs one pod"])]
-    code: Annotated[CauseCode, Meta(description="the kind of the cause; unlike `what`, it is stable")] = CauseCode.NONE
+    code: Annotated[CauseCode, Meta(description="the kind of the cause; unlike `what`, it is stable")]
     remedy: Annotated[str, Meta(description="what to change", examples=["set spec.replicas to 2"])] = ""
     controls: Annotated[list[str], Meta(description="ids of the controls that detect it", examples=[["APP-01"]])] = []
     owner: Annotated[str, Meta(description="the owner, from the labels or annotations of the workload")] = ""

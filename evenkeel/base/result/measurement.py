@@ -149,7 +149,7 @@ def _replaced(row: Row, estimate: Cell, measurement: Measurement) -> Cell:
     causes = estimate.causes if explained else []
     if not causes and not is_ok:
         subject = row.workloads[0] if row.workloads else row.name
-        causes = [Cause(object=subject, what=NOT_PREDICTED, owner=row.owner)]
+        causes = [Cause(object=subject, what=NOT_PREDICTED, code=CauseCode.NOT_PREDICTED, owner=row.owner)]
     return structs.replace(
         estimate,
         basis=Basis.MEASURED,

@@ -19,6 +19,7 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta, Struct, field
 
+from evenkeel.base.result import migrations
 from evenkeel.base.result.base_types import EnvironmentName, ReportOnly
 from evenkeel.base.result.base_types import Seconds as Seconds
 from evenkeel.base.result.base_types import Timestamp as Timestamp
@@ -242,10 +243,11 @@ class Phase(Struct, kw_only=True, frozen=True):
     event: Annotated[
         str,
         Meta(
-            description="an identifier of the event that is stable across runs; empty in files of earlier versions",
+            description="an identifier of the event that is stable across runs",
             examples=["takeover", "node-not-ready"],
+            min_length=1,
         ),
-    ] = ""
+    ]
     subject: Annotated[
         str, Meta(description="the component or probed target, where there are several", examples=["kube-scheduler"])
     ] = ""
@@ -657,4 +659,4 @@ def decode(raw: bytes) -> Run:
         msgspec.ValidationError: A field does not match the schema.
         msgspec.DecodeError: `raw` is not valid JSON.
     """
-    return msgspec.json.decode(raw, type=Run)
+    return migrations.decode(raw, Run)

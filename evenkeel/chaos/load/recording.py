@@ -39,8 +39,7 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
     workload: str = ""
     traffic: LoadTraffic | None = None
     seconds: list[TrafficStats] = []
-    # when its traffic was to end; None: not recorded
-    traffic_ends_at: float | None = msgspec.field(default=None, name="until")
+    traffic_ends_at: float | None = msgspec.field(default=None, name="until")  # None: none was sent
     locust_failure: str = msgspec.field(default="", name="died")  # how Locust exited early, if it did
     workload_samples: list[WorkloadSample] = msgspec.field(default_factory=list, name="looks")
 
@@ -86,18 +85,17 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
         """Return how often the desired replica count changed direction after `start`."""
         return sum((earlier > 0) != (later > 0) for earlier, later in pairwise(self.scaling_steps(start)))
 
-    def traffic_gap(self, ended: float = END_OF_TIME) -> str:
+    def traffic_gap(self) -> str:
         """Return why the traffic record is incomplete, or an empty string if it is complete.
 
         The record is incomplete if Locust has failed, or if more than `MAX_UNRECORDED_TRAFFIC_S` of the seconds in
-        which traffic was due have no entry. `ended` is the expected end for recordings that have no `traffic_ends_at`.
+        which traffic was due have no entry.
         """
-        if self.traffic is None or not self.seconds:
+        if self.traffic_ends_at is None or not self.seconds:
             return ""
         recorded = {second.t for second in self.seconds}
         first = min(recorded)
-        last = min(first + self.traffic.duration_s, ended) if self.traffic_ends_at is None else self.traffic_ends_at
-        due = range(first, math.floor(last))
+        due = range(first, math.floor(self.traffic_ends_at))
         missing = [t for t in due if t not in recorded]
         if len(missing) > MAX_UNRECORDED_TRAFFIC_S or (missing and self.locust_failure):
             cause = f": {self.locust_failure}" if self.locust_failure else ""
@@ -163,11 +161,10 @@ class LoadRecording(msgspec.Struct, kw_only=True, tag_field="of", tag="load"):
         It is inconclusive if the generator was the bottleneck, or if the traffic record or the pod samples have gaps.
         """
         marks = sorted(mark.at for mark in self.marks) or [0.0]
-        ended = self.mark_time("ended") or marks[-1]
         reasons = [
             (track.name, generator.bottleneck(track.seconds)) for track in self.tracks if track.traffic is not None
         ]
         reasons += [
-            (track.name, track.traffic_gap(ended) or track.sampling_gap(marks[0], marks[-1])) for track in self.tracks
+            (track.name, track.traffic_gap() or track.sampling_gap(marks[0], marks[-1])) for track in self.tracks
         ]
         return next((f"{name}: {reason}" for name, reason in reasons if reason), "")

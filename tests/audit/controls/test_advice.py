@@ -9,13 +9,14 @@ from evenkeel.audit.advice import ADVICE, FindingClassifier
 from evenkeel.audit.expect import Expect, Finding
 from evenkeel.audit.verdict import ControlOutcome, compute_outcome
 from evenkeel.base import profile
+from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Cause, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.base.result.reasons import ReasonCode
 from tests.audit.controls.arguments import evaluate_alone
 from tests.model.impact.clusters import Manifest, container, shop_object, snapshot, web
 
 CART = "Deployment shop/cart"
-SINGLE_REPLICA = Cause(object=CART, what="runs one pod", controls=["APP-01"])
+SINGLE_REPLICA = Cause(code=CauseCode.SINGLE_REPLICA, object=CART, what="runs one pod", controls=["APP-01"])
 HEALTHY_ROW = Row(
     name="shop/cart", workloads=[CART], cells=[Cell(scenario=Scenario.POD, effect=Effect.OK, allowed_s=5)]
 )
@@ -99,7 +100,12 @@ def test_one_field_can_be_wrong_in_two_ways() -> None:
 
 
 def test_cluster_wide_cause_applies_to_any_object_that_shows_it() -> None:
-    slow_detection = Cause(object="the control plane", what="notices dead nodes late", controls=["SYS-30"])
+    slow_detection = Cause(
+        code=CauseCode.SLOW_NODE_FAILURE_DETECTION,
+        object="the control plane",
+        what="notices dead nodes late",
+        controls=["SYS-30"],
+    )
     classifier = FindingClassifier(Matrix(rows=[outage_row(causes=[slow_detection])]))
     finding = Finding("Pod kube-system/kube-controller-manager-a", "--node-monitor-grace-period", None, "50 s")
     assert classifier.severity(catalogue.all_controls()["SYS-30"], finding) == "high"
@@ -203,7 +209,9 @@ def test_missing_requests_count_once_per_workload_and_not_for_the_defaults_of_a_
 
 
 def test_what_needs_a_second_node_is_advice_while_there_is_only_one() -> None:
-    one_node = outage_row(causes=[Cause(object="the cluster", what="has only one node", controls=["SYS-19"])])
+    one_node = outage_row(
+        causes=[Cause(code=CauseCode.SINGLE_NODE, object="the cluster", what="has only one node", controls=["SYS-19"])]
+    )
     assert [outcome(control, one_node).verdict for control in ("SYS-19", "SYS-21")] == ["fail", "advice"]
     assert outcome("SYS-21", outage_row()).verdict == "fail"
 

@@ -16,6 +16,7 @@ from evenkeel.audit.verdict import ControlOutcome, compute_outcome, evaluate_con
 from evenkeel.audit.violations import MatrixAudit
 from evenkeel.audit.waivers import Waivers
 from evenkeel.base.profile.waivers import Selector, Waiver
+from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import MATRIX_CONTROL, Cause, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.base.result.measurement import with_measurements
 from evenkeel.base.result.model import NEEDS_CLUSTER, Experiment, Verdict
@@ -27,7 +28,7 @@ from evenkeel.report.exchange import sarif
 from tests.report.measurements import CART, experiment, target
 
 DATABASE = "StatefulSet shop/db"
-ONE_POD = Cause(object=DATABASE, what="runs one pod", controls=["APP-01"])
+ONE_POD = Cause(code=CauseCode.SINGLE_REPLICA, object=DATABASE, what="runs one pod", controls=["APP-01"])
 OUT = Cell(scenario=Scenario.NODE, effect=Effect.OUT, seconds=358, allowed_s=5, causes=[ONE_POD])
 OK = Cell(scenario=Scenario.NODE, effect=Effect.OK, allowed_s=5, fault="F-04")
 DB = Row(name="shop/db", workloads=[DATABASE], cells=[OUT])
@@ -123,7 +124,15 @@ def test_waived_cause_does_not_come_back(findings: list[tuple[str, str]], waived
 
 
 def test_cause_that_is_no_kubernetes_object_is_waived_by_its_full_name() -> None:
-    row = replace(DB, cells=[replace(OUT, causes=[Cause(object="the control plane", what="is slow")])])
+    row = replace(
+        DB,
+        cells=[
+            replace(
+                OUT,
+                causes=[Cause(code=CauseCode.SLOW_NODE_FAILURE_DETECTION, object="the control plane", what="is slow")],
+            )
+        ],
+    )
     assert audit(row, waivers=[waiver(MATRIX_CONTROL, "the control plane")])[0].verdict == "waived"
     assert audit(row, waivers=[waiver(MATRIX_CONTROL, "db")])[0].verdict == "fail"
 
@@ -205,7 +214,12 @@ def test_headline_exit_code_and_reports_agree(
 
 def test_causes_that_one_change_removes_are_one_finding() -> None:
     def election(scenario: Scenario, seconds: int) -> Cell:
-        cause = Cause(object=DATABASE, what=f"elects a leader in {seconds} s", remedy="Lower the timeout")
+        cause = Cause(
+            code=CauseCode.LEADER_ELECTION,
+            object=DATABASE,
+            what=f"elects a leader in {seconds} s",
+            remedy="Lower the timeout",
+        )
         return replace(OUT, scenario=scenario, causes=[cause])
 
     outcome, _ = audit(replace(DB, cells=[election(Scenario.POD, 35), election(Scenario.NODE, 60)]))

@@ -29,7 +29,17 @@ FOLDER = Path(__file__).parent / "recordings"
 
 def load_recording(name: str) -> LoadRecording:
     raw = gzip.decompress((FOLDER / f"{name}.json.gz").read_bytes())
-    return msgspec.json.decode(raw, type=LoadRecording, strict=False)
+    return decode_recording(raw)
+
+
+def decode_recording(raw: bytes) -> LoadRecording:
+    """Most recordings are older than any history file, and don't say when their traffic was to end."""
+    recording = msgspec.json.decode(raw, type=LoadRecording, strict=False)
+    ended = recording.mark_time("ended") or max(mark.at for mark in recording.marks)
+    for track in recording.tracks:
+        if track.traffic and track.seconds and track.traffic_ends_at is None:
+            track.traffic_ends_at = min(track.seconds[0].t + track.traffic.duration_s, ended)
+    return recording
 
 
 def evaluate_recorded(

@@ -4,19 +4,18 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import msgspec
 import pytest
 
 from evenkeel.base.result.loads import LoadMetric
 from evenkeel.chaos.load import generator
 from evenkeel.chaos.load.recording import LoadRecording
-from tests.chaos.load.test_evaluation import evaluate_metrics
+from tests.chaos.load.test_evaluation import decode_recording, evaluate_metrics
 
 RECORDED = Path(__file__).with_name("recorded")
 
 
 def recording(name: str) -> LoadRecording:
-    return msgspec.json.decode((RECORDED / f"{name}.json").read_bytes(), type=LoadRecording, strict=False)
+    return decode_recording((RECORDED / f"{name}.json").read_bytes())
 
 
 def evaluate_recorded(name: str, scenario: str) -> dict[str, LoadMetric]:

@@ -24,6 +24,7 @@ from evenkeel.audit.expect import Expect
 from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.base import profile as profiles
 from evenkeel.base.profile import Profile
+from evenkeel.base.result import migrations
 from evenkeel.chaos.checks.evaluation import evaluate
 from evenkeel.chaos.experiment.runner import find_experiment
 from evenkeel.chaos.result import Result
@@ -72,7 +73,7 @@ def seen_failing(*controls: str) -> pytest.MarkDecorator:
 
 def recordings() -> dict[str, Recording]:
     """Return the recordings by file name."""
-    return {p.stem: msgspec.json.decode(p.read_bytes(), type=Recording) for p in sorted(RECORDED.rglob("*.json"))}
+    return {p.stem: migrations.decode(p.read_bytes(), Recording) for p in sorted(RECORDED.rglob("*.json"))}
 
 
 def controls_failed_by_lab_tests() -> Iterator[str]:

@@ -15,6 +15,7 @@ from evenkeel.cli.report import app
 from evenkeel.report import runs
 from evenkeel.report.comparison import Comparison, compare
 from evenkeel.report.terminal import comparison_text
+from tests.chaos.recovery.seen_failing import recordings
 
 AT = "2026-01-31T09:30:00.000Z"
 
@@ -155,25 +156,14 @@ def reworded(original: Run) -> Run:
     return msgspec.convert(reword(msgspec.to_builtins(original)), Run)
 
 
-def test_fields_missing_from_an_older_run_are_shown_as_not_recorded() -> None:
-    """An older run has no events or subjects. That must not be reported as "not seen"."""
-    old = control_plane_power_cut(3.0, 16.2, Verdict.FAIL)
-    old = msgspec.structs.replace(
-        old,
-        checks=[msgspec.structs.replace(check, subject="") for check in old.checks],
-        phases=[msgspec.structs.replace(phase, event="", subject="", node="") for phase in old.phases],
-    )
-    rows = {
-        row.label: [f.seconds or f.missing_reason for f in row.durations]
-        for row in compare_timings(old, control_plane_power_cut(2.2, 3.3, Verdict.PASS)).faults[0].rows
-    }
-    assert rows == {
-        "api-write out": [3.0, 2.2],
-        "takeover": [16.2, "not recorded"],
-        "takeover of kube-scheduler": ["not recorded", 3.3],
-        "detected: node-not-ready (control-plane)": ["not recorded", 2.2],
-        "acted: takeover of kube-scheduler": ["not recorded", 3.2],
-    }
+def test_a_run_without_events_and_components_is_compared_step_by_step() -> None:
+    """What such a run has measured must not be reported as "not seen"."""
+    [old] = recordings()["REC-10-default-timings"].results
+    rows = compare_timings(old, control_plane_power_cut(2.2, 3.3, Verdict.PASS)).faults[0].rows
+    seconds = {row.label: [duration.seconds for duration in row.durations] for row in rows}
+    assert "takeover" not in seconds
+    assert None not in seconds["takeover of kube-scheduler"] + seconds["acted: takeover of kube-scheduler"]
+    assert None not in seconds["detected: node-not-ready (control-plane)"]
 
 
 def test_the_slowest_of_several_checks_with_the_same_name_is_used() -> None:
