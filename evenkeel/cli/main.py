@@ -35,32 +35,6 @@ SUMMARIES = {
     "lab": "Run the lab: a highly available Kubernetes cluster in Linux namespaces on this machine. Needs root.",
 }
 """The first line of each command's help, so that `evenkeel --help` need not import it. A test keeps the two equal."""
-FORMER_COMMANDS = {
-    "simulate": "audit --drain NODE",
-    "rehearse": "audit --rehearse",
-    "fleet": "audit --fleet",
-    "catalogue": "explain",
-    "chaos": "prove --fault ID",
-    "chaos list": "explain faults",
-    "chaos role": "cluster role --fault api",
-    "chaos heal": "cluster heal",
-    "load": "run --complete --controls ELA",
-    "load list": "explain load",
-    "data": "prove --fault ID --data URL",
-    "data judge": "report judge",
-    "report writes": "report judge",
-    "history": "report history",
-    "metrics": "report metrics",
-    "evidence": "report evidence",
-    "evidence verify": "report verify FILE",
-    "report render": "report show -o html",
-    "report path": "report show -o html",
-    "report open": "report show --open",
-    "doctor": "cluster doctor",
-    "snapshot": "cluster snapshot FILE",
-    "snapshot role": "cluster role",
-}
-"""What replaces each command of earlier versions, for the error message."""
 ENTRY_POINT_GROUP = "evenkeel.commands"
 """Where a distribution registers a `typer.Typer` as a group of commands, as the lab does."""
 
@@ -99,13 +73,6 @@ def build_app(arguments: list[str]) -> typer.Typer:
             app.add_typer(plugins[name].load(), name=name)
     app.callback()(_options)  # a lone command stays a sub-command
     return app
-
-
-def _refuse_former_command(arguments: list[str]) -> None:
-    for name in (" ".join(arguments[:2]), " ".join(arguments[:1])):
-        if name in FORMER_COMMANDS:
-            sys.stderr.write(f"ERROR: the command `{name}` has moved; use `evenkeel {FORMER_COMMANDS[name]}`\n")
-            raise SystemExit(EXIT_BAD_INPUT)
 
 
 def _words_being_completed() -> list[str]:
@@ -151,7 +118,6 @@ def _options(
 
 def main() -> None:
     """Run the command line. Invalid arguments give a one-line error and exit code 4, like all invalid input."""
-    _refuse_former_command(sys.argv[1:])
     try:
         with _ending_with_job(sys.argv[1:]):
             exit_code = build_app(sys.argv[1:] or _words_being_completed())(prog_name="evenkeel", standalone_mode=False)

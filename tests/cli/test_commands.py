@@ -18,7 +18,7 @@ from evenkeel.audit.catalogue import all_controls
 from evenkeel.base.wording import did_you_mean, normalize_id
 from evenkeel.cli import main
 from evenkeel.cli.help_layout import PANELS
-from tests.documentation.test_documents import command_line, unknown_words
+from tests.documentation.test_documents import command_line
 
 ROOT = Path(__file__).parents[2]
 TUTORIAL = ROOT / "examples" / "tutorial"
@@ -100,15 +100,15 @@ def test_an_option_that_does_not_apply_is_refused(line: str, message: str) -> No
     assert message in result.stderr
 
 
-@pytest.mark.parametrize(("former", "new"), main.FORMER_COMMANDS.items())
-def test_a_former_command_names_its_new_form(
-    former: str, new: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+@pytest.mark.parametrize("line", ["doctor", "report render"])
+def test_an_unknown_command_is_refused_in_one_line(
+    line: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(sys, "argv", ["evenkeel", *former.split(), "--context", "x"])
+    monkeypatch.setattr(sys, "argv", ["evenkeel", *line.split()])
     with pytest.raises(SystemExit, match="4"):
         main.main()
-    assert f"`evenkeel {new}`" in capsys.readouterr().err
-    assert not unknown_words(new)
+    [error] = capsys.readouterr().err.splitlines()
+    assert f"No such command '{line.split()[-1]}'" in error
 
 
 def test_bash_completes_options_without_importing_the_other_commands() -> None:
