@@ -160,6 +160,8 @@ class Fault(ABC):
     fault took effect. It raises `UnprovenError` if there was no effect, and `ClusterError` if the fault does not end in
     time.
     """
+    rolled_out: Callable[[ExperimentContext], list[ExperimentContext]] = staticmethod(lambda context: [])
+    """A function that returns a context for each application that gets a new revision, if the fault does no more."""
     toolkit_action: Action | None = None
     """The action of chaostoolkit-kubernetes that the fault's experiment file calls. None if the file calls Evenkeel."""
 
@@ -172,10 +174,6 @@ class Fault(ABC):
     def hits_only_pods(self) -> bool:
         """Whether the fault leaves nodes and the control plane alone, so that their health need not be checked."""
         return self.requirements.namespaced or self.disruption.only_pods
-
-    def rolled_out(self, context: ExperimentContext) -> list[ExperimentContext]:
-        """Return a context for each application that gets a new revision, if the fault does nothing else."""
-        return []
 
     @abstractmethod
     def select(self, context: ExperimentContext, target: str) -> Victim:

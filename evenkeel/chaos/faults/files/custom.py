@@ -137,6 +137,7 @@ class Custom(Fault):
         if document.get("rollbacks"):
             self.timing = Timing(verify_timeout_s=PROOF_TIMEOUT_S)
         self.checks = (Ending(self._end),)
+        self.rolled_out = self._rolled_out
         self.persistence = Persistence(self._lasts)
         if SYSTEM_NAMESPACE in self._namespaces or self.irreversible_actions():  # such actions may hit anything
             self.control_plane_targets = tuple(self.targets)
@@ -153,7 +154,7 @@ class Custom(Fault):
         """Return the names of the activities that only the experiment's own rollbacks can revert."""
         return list(dict.fromkeys(change.name for change in self._changes if not is_bounded(change)))
 
-    def rolled_out(self, context: ExperimentContext) -> list[ExperimentContext]:
+    def _rolled_out(self, context: ExperimentContext) -> list[ExperimentContext]:
         if self._functions != {"rollout_deployment"}:
             return []
         named = {(step.arguments.get("ns"), step.arguments.get("name")) for step in self._method}

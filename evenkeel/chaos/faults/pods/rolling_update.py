@@ -217,9 +217,7 @@ class RollingUpdate(Fault):
     timing = Timing(observe_s=(10, 120), healthy_within_s=240, verify_timeout_s=60.0)
     observers = (Poll(revisions.rollout_poller), Steps(_for_each_workload(rollout_steps)))
     checks = (During(_for_each_workload(check_rollout), pollers=(revisions.POLLER_NAME, ENDPOINTS)),)
-
-    def rolled_out(self, context: ExperimentContext) -> list[ExperimentContext]:
-        return targeted(context)
+    rolled_out = staticmethod(targeted)
 
     def select(self, context: ExperimentContext, target: str) -> Victim:
         """Return the workloads to update as one victim, with a unique tag that marks the pods of the new revision.
