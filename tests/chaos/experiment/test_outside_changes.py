@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from itertools import count
 from typing import Any
 
 import pytest
@@ -82,13 +81,14 @@ def test_undoing_a_change_keeps_later_ones(old: Any, new: Any, now: Any, restore
     ("changed", "path", "passes"),
     [("web", "spec.replicas", True), ("web", "status.replicas", False), ("db", "spec", False)],
 )
+@pytest.mark.usefixtures("manual_clock")
 def test_the_audit_after_a_fault_leaves_out_what_others_have_configured(changed: str, path: str, passes: bool) -> None:
     findings: set[FindingKey] = set()
 
     def audit() -> AuditSummary:
         return AuditSummary(findings=frozenset(findings), unknown=frozenset(), evaluated=1)
 
-    audits = Audits(audit, count().__next__, lambda _: None)
+    audits = Audits(audit)
     audits.before()
     findings.add(FindingKey("LCM-21", "web", path))
     assert (audits.after(changed=[changed]).verdict == "pass") == passes

@@ -42,7 +42,7 @@ def test_without_memfd_keys_are_in_a_private_temporary_directory(tmp_path: Path)
     """macOS has no memfd_create."""
     program = (
         "import os, tests.portability.without_linux\n"
-        "from evenkeel.kube import key_files\n"
+        "from evenkeel.kube.connection import key_files\n"
         "name = key_files.store(b'secret')\n"
         "assert open(name, 'rb').read() == b'secret'\n"
         "print(oct(os.stat(os.path.dirname(name)).st_mode & 0o777), oct(os.stat(name).st_mode & 0o777))\n"
