@@ -156,11 +156,12 @@ NO_CLUSTER := not (lab or nightly or kind)
 WAITS := integration(waits=True)
 CPUS := $$($(PYTHON_HERE) -c 'from evenkeel.base.cpus import usable_cpus; print(usable_cpus())')
 
+# Also the tests in simulated time.
 # The tests of a file stay together, because they share its servers. The extra worker uses the CPU while others wait.
 test-computing: $(READY) prober
 	$(PHASE) tests -m "$(NO_CLUSTER) and integration and not timed and not $(WAITS)" -n $$(($(CPUS) + 1)) --dist loadfile $(ARGS)
 
-# Two to a CPU leave it some idle time. A prober that waits 0.25 s for a CPU makes its experiment `unknown`.
+# Real processes and sockets. Two to a CPU leave it some idle time. A prober that waits 0.25 s for a CPU makes its experiment `unknown`.
 test-waiting: $(READY) prober
 	$(PHASE) $(call files_with,waits=True) -m "$(NO_CLUSTER) and not timed and $(WAITS)" --dist worksteal --maxprocesses 16 \
 	-n $$((2 * $(CPUS))) $(ARGS)

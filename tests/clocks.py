@@ -50,7 +50,8 @@ class SimulatedClock(Clock):
     """
 
     def __init__(self):
-        self.children = []  # the `Popen` objects that the test has created
+        self.children = []
+        self._jumped = time.monotonic()  # in real time
         self._time = time.monotonic()
         self._unix_offset_s = time.time() - self._time
         self._lock = threading.RLock()  # a signal handler may read the clock
@@ -101,9 +102,14 @@ class SimulatedClock(Clock):
             is_pending.clear()
         return event.is_set()
 
+    def add_child(self, process):
+        """Keep the pace of real time until the exit code of this `Popen` is known."""
+        self._jumped = time.monotonic()
+        self.children.append(process)
+
     @contextmanager
     def in_transit(self, requests=1):
-        """Stand still while a request is on its way. The kernel may delay it, with both of its ends asleep."""
+        """Stand still during a request or a program. The kernel may delay a packet with both of its ends asleep."""
         with self._lock:
             self._in_transit += requests
         try:
@@ -113,16 +119,15 @@ class SimulatedClock(Clock):
                 self._in_transit -= requests
 
     def _run(self):
-        jumped = time.monotonic()
         while not self._is_closed:
             self._has_new_sleeper.wait(RECHECK_S)
             self._has_new_sleeper.clear()
             if self._in_transit > 0 or not _other_threads_are_idle():
                 continue
-            previous, jumped = jumped, time.monotonic()
+            previous, self._jumped = self._jumped, time.monotonic()
             has_child = any(child.returncode is None for child in self.children)
             with self._lock:
-                until = min(self._next_alarm(), self._time + jumped - previous if has_child else math.inf)
+                until = min(self._next_alarm(), self._time + self._jumped - previous if has_child else math.inf)
                 if until < math.inf:
                     self._time = max(self._time, until)
             self._ring(self._time)

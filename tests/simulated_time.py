@@ -41,7 +41,7 @@ def simulated_time():
 
     def start_counted_process(process, *arguments, **keywords):
         start_process(process, *arguments, **keywords)
-        simulated.children.append(process)
+        simulated.add_child(process)
 
     def run_in_no_time(*arguments, **keywords):
         with simulated.in_transit():

@@ -9,6 +9,7 @@ import json
 import socket
 import threading
 from collections.abc import Callable
+from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from types import TracebackType
@@ -115,7 +116,7 @@ class FakeApi:
         return path
 
     def __enter__(self) -> FakeApi:
-        threading.Thread(target=self._server.serve_forever, args=(0.05,), daemon=True).start()
+        threading.Thread(target=self._server.serve_forever, daemon=True).start()
         self.running[urlsplit(self.url).netloc] = self
         # Evenkeel looks for the nodes among the containers of this machine, which are no business of a test.
         self._environment = pytest.MonkeyPatch()
@@ -128,6 +129,8 @@ class FakeApi:
     ) -> None:
         self.running.pop(urlsplit(self.url).netloc, None)
         self._environment.undo()
+        with suppress(OSError):
+            self._server.socket.shutdown(socket.SHUT_RDWR)  # wakes `serve_forever` at once
         self._server.shutdown()
         self._server.server_close()
 

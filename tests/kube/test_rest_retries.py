@@ -12,6 +12,8 @@ import pytest
 from evenkeel.kube.client import Client
 from evenkeel.kube.rest import ConnectionClosedError, Rest, RestError
 
+pytestmark = pytest.mark.usefixtures("manual_clock")
+
 POD_PATH = "/api/v1/namespaces/shop/pods/db-0"
 
 
@@ -59,7 +61,7 @@ class FakeApiServer:
                 pass
 
         self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        threading.Thread(target=self.server.serve_forever, args=[0.01], daemon=True).start()
 
     def delete(self, precondition_uid: str) -> int:
         if self.uid is None:

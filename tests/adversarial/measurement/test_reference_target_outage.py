@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import threading
-
 import pytest
 
 from evenkeel.chaos.context.settings import Settings
@@ -13,8 +11,9 @@ from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.adversarial.measurement.conftest import OnInjection
 from tests.chaos.clients.prober.local_server import LocalServer
 from tests.chaos.fake_api import FakeApi
+from tests.clocks import later
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 def test_result_is_unknown_when_the_reference_target_fails_too(
@@ -28,7 +27,7 @@ def test_result_is_unknown_when_the_reference_target_fails_too(
 
     def both_down() -> None:
         application.mode = "bad"
-        threading.Timer(0.6, setattr, args=(application, "mode", "good")).start()
+        later(0.6, setattr, application, "mode", "good")
 
     on_injection(both_down)
     result = runner.run("pod-kill", app_settings)

@@ -12,7 +12,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.history.sample import ProbeRecording, suspended_s
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 def test_suspended_time_is_the_difference_between_two_clocks(

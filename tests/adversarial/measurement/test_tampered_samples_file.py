@@ -17,7 +17,7 @@ from evenkeel.chaos.history.probe_target import Target
 from tests.adversarial.measurement.conftest import OnInjection, current_prober
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 def truncate_half(path: Path, _: Path) -> None:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import threading
-
 import msgspec
 import pytest
 
@@ -11,17 +9,17 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from tests.adversarial.measurement.conftest import OnInjection
 from tests.chaos.clients.prober.local_server import LocalServer
+from tests.clocks import later
 
-pytestmark = pytest.mark.timed
+pytestmark = pytest.mark.integration(simulated=True)
 
 
-@pytest.mark.rerun_if_cpu_starved(reason="expects a measured outage of less than 1 s")
 def test_response_without_the_expected_text_is_an_outage(
     app_settings: Settings, application: LocalServer, on_injection: OnInjection
 ) -> None:
     def serve_wrong_body() -> None:
         application.mode = "garbage"
-        threading.Timer(0.6, setattr, args=(application, "mode", "good")).start()
+        later(0.6, setattr, application, "mode", "good")
 
     on_injection(serve_wrong_body)
     result = runner.run("pod-kill", msgspec.structs.replace(app_settings, app_expect="ok"))

@@ -15,10 +15,17 @@ from evenkeel.chaos.experiment.measuring import baseline
 from tests.chaos.clients.prober.local_server import LocalServer
 from tests.chaos.fake_api import PODS, FakeApi
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
-@pytest.mark.parametrize(("mode", "message"), [("bad", " of "), ("cached", "came from a cache"), ("hang", "app")])
+@pytest.mark.parametrize(
+    ("mode", "message"),
+    [
+        ("bad", " of "),
+        ("cached", "came from a cache"),
+        pytest.param("hang", "app", marks=pytest.mark.integration(waits=True)),
+    ],
+)
 def test_failing_baseline_prevents_the_injection(
     api: FakeApi,
     app_settings: Settings,
@@ -36,6 +43,7 @@ def test_failing_baseline_prevents_the_injection(
 
 
 @pytest.mark.parametrize("signum", [signal.SIGSTOP, signal.SIGKILL])
+@pytest.mark.integration(waits=True)
 def test_unmeasured_baseline_prevents_the_injection(
     api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch, signum: signal.Signals
 ) -> None:

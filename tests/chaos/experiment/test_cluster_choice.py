@@ -13,7 +13,7 @@ from evenkeel.cli.custom_suites import imported_afresh
 from evenkeel.kube import kubeconfig
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.integration
+pytestmark = pytest.mark.integration(simulated=True)
 
 ALLOW = "--allow-disruption --context=fake"
 KILL = "chaos.assert_survives('pod-kill')"

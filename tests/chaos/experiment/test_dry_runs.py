@@ -13,7 +13,7 @@ from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.safety.state import journal_paths
 from tests.chaos.fake_api import FakeApi
 
-pytestmark = pytest.mark.integration
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 EXPERIMENT_TARGETS = [

@@ -35,7 +35,7 @@ def test_a_victim_without_pods_of_the_application_is_refused(settings: Settings,
     assert "has no Ready pod of Deployment reference/web" in str(refusal)
 
 
-@pytest.mark.integration
+@pytest.mark.integration(simulated=True)
 def test_an_experiment_that_would_miss_the_application_is_unknown(
     api: FakeApi, settings: Settings, monkeypatch: pytest.MonkeyPatch
 ) -> None:

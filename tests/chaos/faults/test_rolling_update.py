@@ -240,6 +240,7 @@ def test_rollback_names_a_deployment_that_replaces_no_pod(monkeypatch: pytest.Mo
         roll_back(FakeRest([1]), monkeypatch)
 
 
+@pytest.mark.usefixtures("manual_clock")
 def test_rollback_waits_for_as_long_as_pods_are_replaced(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(rollback_progress, "POD_TIMEOUT_S", 2 * revisions.POLL_S)
     api = FakeRest([4, 3, 2, 1, 0])

@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import signal
-import time
 from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.timing import clock
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.runner import without_fault
@@ -22,7 +22,7 @@ from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import Rest
 from tests.chaos.load.simulated import SimulatedCluster
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 
 @pytest.fixture
@@ -79,7 +79,7 @@ def test_a_stop_condition_ends_the_fault_and_the_load_test(
     alert = StopCondition("alert", lambda: "firing" if context.marks else "")
     monkeypatch.setattr(stop_conditions, "on_prometheus", lambda _: [alert])
     with pytest.raises(LoadTestError, match="alert: firing"), context.injected("F-08", "", "web"):
-        time.sleep(30)
+        clock.sleep(30)
     assert simulated.cordoned() == []
 
 

@@ -2,26 +2,27 @@
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos.safety import guard, lease, safety_session
+from evenkeel.chaos.safety import lease, safety_session
 from evenkeel.chaos.safety.lease import LeaseBusyError, RunLease
 from evenkeel.kube.client import Client
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import RUN_LEASE, FakeApi
+from tests.clocks import later
+
+pytestmark = pytest.mark.integration(simulated=True)
 
 LEASE = f"{RUN_LEASE}/{lease.LEASE_NAME}"
 
 
 @pytest.fixture
-def api(monkeypatch: pytest.MonkeyPatch) -> Iterator[FakeApi]:
-    monkeypatch.setattr(lease, "EXPIRY_CONFIRMATION_S", 1.0)
+def api() -> Iterator[FakeApi]:
     with FakeApi() as running:
         yield running
 
@@ -64,8 +65,7 @@ def test_lease_of_a_dead_run_is_taken_over_despite_clock_skew(clock_skew: timede
 def test_lease_held_for_cleanup_is_waited_for_and_not_refused(api: FakeApi, rest: Rest) -> None:
     create_lease(api, datetime.now(UTC), by=f"{lease.CLEANUP_HOLDER_PREFIX}1")
     lease.refuse_if_busy(rest)
-    deletion = threading.Timer(1.0, lambda: api.objects.pop(LEASE))
-    deletion.start()
+    later(1.0, api.objects.pop, LEASE)
     lease.wait_for_cleanup(rest)
     assert LEASE not in api.objects
 
@@ -74,7 +74,6 @@ def test_run_holds_the_lease_from_its_first_experiment_to_its_last(
     api: FakeApi, rest: Rest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("EVENKEEL_STATE", str(tmp_path))
-    monkeypatch.setattr(guard, "START_TIMEOUT_S", 300.0)  # other tests may keep the watchdog waiting
     cluster = KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake")
     run = safety_session.for_cluster(cluster)
     try:

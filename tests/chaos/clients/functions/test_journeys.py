@@ -10,7 +10,6 @@ import socket
 import subprocess
 import sys
 import threading
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -21,12 +20,13 @@ import pytest
 import requests
 
 from evenkeel.base.confidentiality import free_text
+from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError
 from evenkeel.chaos.clients.functions.settling import Settlement, settle
 from evenkeel.chaos.safety.process import Process, await_end
 from evenkeel.testing import Chaos, eventually
 
-pytestmark = pytest.mark.integration(waits=True)
+pytestmark = pytest.mark.integration(simulated=True)
 
 TESTS = """
 import asyncio, os, pathlib, time, unittest, pytest
@@ -175,8 +175,8 @@ def test_a_settlement_does_not_quote_what_a_check_has_received() -> None:
 
 def test_a_backlog_that_drains_is_no_loss_but_the_wait_is_bounded() -> None:
     def backlog(jobs: int) -> list[Callable[[], object]]:
-        now = time.monotonic()
-        return [partial(lambda due: time.monotonic() > due, now + job / 10) for job in range(jobs)]
+        now = clock.now()
+        return [partial(lambda due: clock.now() > due, now + job / 10) for job in range(jobs)]
 
     assert settle(backlog(15), timeout_s=10, patience_s=1) == Settlement(15, 0, "")
     assert "still draining" in settle(backlog(60), timeout_s=10, patience_s=0.7).problem
@@ -192,7 +192,7 @@ def test_only_calls_that_ended_in_time_and_in_the_period_are_settled() -> None:
 
     def submit() -> object:
         if next(numbers) == 0:
-            time.sleep(0.4)
+            clock.sleep(0.4)
             return lambda: False
         return lambda: True
 
@@ -231,6 +231,7 @@ def test_a_function_is_imported_with_its_neighbours_only_at_the_start() -> None:
         ("test_shop.py::Old::test_old", "unittest.TestCase"),
     ],
 )
+@pytest.mark.integration(waits=True)
 def test_a_journey_that_cannot_be_loaded_is_explained(reference: str, message: str) -> None:
     Path("bad.py").write_text("import absent")
     Path("needy.py").write_text("def buy(shop): ...")
@@ -242,6 +243,7 @@ def test_a_journey_that_cannot_be_loaded_is_explained(reference: str, message: s
         Journey(reference).start()
 
 
+@pytest.mark.integration(waits=True)
 def test_a_test_is_repeated_with_the_same_fixtures_whatever_the_options_of_its_project() -> None:
     Path("pytest.ini").write_text("[pytest]\naddopts = -p xdist.plugin -n 2 -m other")
     with started(BUY, timeout_s=1) as journey:
@@ -259,6 +261,7 @@ def test_a_test_is_repeated_with_the_same_fixtures_whatever_the_options_of_its_p
     assert (Path("set-up").read_text(), Path("torn-down").exists(), child.alive) == (str(child.pid), True, False)
 
 
+@pytest.mark.integration(waits=True)
 def test_an_async_test_is_awaited_each_time() -> None:
     Path("pytest.ini").write_text("[pytest]\naddopts = -p pytest_asyncio.plugin")
     with started("test_shop.py::test_async") as journey:
@@ -266,6 +269,7 @@ def test_an_async_test_is_awaited_each_time() -> None:
         await_error(journey, "KeyError")
 
 
+@pytest.mark.integration(waits=True)
 def test_the_death_of_pytest_is_a_problem() -> None:
     with started(BUY) as journey:
         os.kill(int(Path("set-up").read_text()), signal.SIGKILL)
@@ -273,6 +277,7 @@ def test_the_death_of_pytest_is_a_problem() -> None:
     assert journey.history(0).problem == "its pytest process has ended"
 
 
+@pytest.mark.integration(waits=True)
 def test_pytest_ends_with_its_parent() -> None:
     script = f"from {Journey.__module__} import Journey\nJourney({BUY!r}).start()\nprint(flush=True)\ninput()"
     with subprocess.Popen([sys.executable, "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as parent:

@@ -11,7 +11,7 @@ import pytest
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.profile.fields import ProbePodSettings
-from evenkeel.chaos.clients.probes import client, placements, routes, startup
+from evenkeel.chaos.clients.probes import placements, routes, startup
 from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.pod_manifest import KeptOutError, resources_within
 from evenkeel.chaos.clients.probes.probe_pods import ProbePods
@@ -138,16 +138,13 @@ def test_advised_policies_admit_the_pods_and_isolate_nothing_new(
     assert api.changed == []
 
 
-def test_a_sidecar_that_is_never_ready_is_named_and_its_pod_removed(
-    api: FakeApi, context: ExperimentContext, monkeypatch: pytest.MonkeyPatch
-) -> None:
+@pytest.mark.integration(simulated=True)
+def test_a_sidecar_that_is_never_ready_is_named_and_its_pod_removed(api: FakeApi, context: ExperimentContext) -> None:
     def inject(method: str, path: str, body: Any) -> str:
         if (method, path) == ("POST", OWN_PODS):
             body["spec"]["containers"].append({"name": "slow-proxy"})
         return ""
 
-    monkeypatch.setattr(client, "START_TIMEOUT_S", 0.5)
-    monkeypatch.setattr(client, "SIDECAR_TIMEOUT_S", 0.0)
     api.admit = inject
     first = placements.find(context.rest, ())[0]
     pods = ProbePods(context, safety_session.for_cluster(context.cluster), [routes.DNS_TARGET])

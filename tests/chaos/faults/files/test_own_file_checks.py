@@ -15,7 +15,7 @@ from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.fake_api import FakeApi, pod
 from tests.chaos.own_files import Step, http, hypothesis, policy, probe, process, python, shell, terminate, write
 
-pytestmark = pytest.mark.integration
+pytestmark = pytest.mark.integration(simulated=True)
 
 READ = python("chaosk8s.pod.probes.count_pods", ns="payments", label_selector="app=db")
 PLACES: dict[str, Callable[[Step], Step]] = {
