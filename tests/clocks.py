@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import heapq
-import itertools
 import math
 import os
 import threading
 import time
 from contextlib import contextmanager, nullcontext
+from dataclasses import dataclass
 from pathlib import Path
 from threading import Event
 
@@ -42,6 +41,13 @@ class ManualClock(Clock):
         return event.is_set()
 
 
+@dataclass
+class _Alarm:
+    time: float
+    event: Event
+    is_pending: bool = True
+
+
 class SimulatedClock(Clock):
     """A clock for many threads. It stands still while any of them works, and then jumps to the next wake-up.
 
@@ -55,8 +61,7 @@ class SimulatedClock(Clock):
         self._time = time.monotonic()
         self._unix_offset_s = time.time() - self._time
         self._lock = threading.RLock()  # a signal handler may read the clock
-        self._alarms = []  # a heap of (time, number, event of the sleeper, list that is emptied to wake it)
-        self._numbers = itertools.count()
+        self._alarms = []
         self._in_transit = 0
         self._has_new_sleeper = Event()
         self._is_closed = False
@@ -89,17 +94,16 @@ class SimulatedClock(Clock):
     def wait(self, event, seconds):
         if seconds <= 0 or event.is_set():
             return event.is_set()
-        is_pending = [True]
         with self._lock:
             if self._is_closed:
                 return event.is_set()
-            heapq.heappush(self._alarms, (self._time + seconds, next(self._numbers), event, is_pending))
+            self._alarms.append(alarm := _Alarm(self._time + seconds, event))
         try:
             self._has_new_sleeper.set()
             with event._cond:  # which both `Event.set` and the alarm notify
-                event._cond.wait_for(lambda: event.is_set() or not is_pending)
+                event._cond.wait_for(lambda: event.is_set() or not alarm.is_pending)
         finally:
-            is_pending.clear()
+            alarm.is_pending = False
         return event.is_set()
 
     def add_child(self, process):
@@ -133,20 +137,16 @@ class SimulatedClock(Clock):
             self._ring(self._time)
 
     def _next_alarm(self):
-        with self._lock:
-            while self._alarms and not self._alarms[0][-1]:
-                heapq.heappop(self._alarms)
-            return self._alarms[0][0] if self._alarms else math.inf
+        self._alarms = [alarm for alarm in self._alarms if alarm.is_pending]
+        return min((alarm.time for alarm in self._alarms), default=math.inf)
 
     def _ring(self, until):
         with self._lock:
-            due = []
-            while self._alarms and self._alarms[0][0] <= until:
-                due.append(heapq.heappop(self._alarms))
-        for _, _, event, is_pending in due:
-            with event._cond:
-                is_pending.clear()
-                event._cond.notify_all()
+            due = [alarm for alarm in self._alarms if alarm.is_pending and alarm.time <= until]
+        for alarm in due:
+            with alarm.event._cond:
+                alarm.is_pending = False
+                alarm.event._cond.notify_all()
 
 
 def _other_threads_are_idle():

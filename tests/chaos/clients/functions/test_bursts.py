@@ -31,7 +31,8 @@ def test_a_burst_is_bounded_and_the_work_of_its_calls_is_checked(monkeypatch: py
     try:
         calls = journey.burst()
         assert all(entered.acquire(timeout=30) for _ in range(1 + burst.AT_ONCE))
-        assert not entered.acquire(timeout=0.3)
+        clock.sleep(0.3)
+        assert not entered.acquire(blocking=False)
         released.set()
         assert calls.errors() == []
         eventually(lambda: bool(journey.history(0).calls), within_s=30)
