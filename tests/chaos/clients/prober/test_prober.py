@@ -165,7 +165,8 @@ def test_samples_can_be_read_while_the_prober_runs(server: LocalServer, tmp_path
 def test_the_prober_does_not_outlive_a_killed_parent(server: LocalServer, tmp_path: Path) -> None:
     script = (
         "import sys, time; from evenkeel.chaos.clients.prober.prober import Prober\n"
-        "from evenkeel.chaos.history.probe_target import *\n"
+        "from evenkeel.chaos.clients.prober.config import Config\n"
+        "from evenkeel.chaos.history.probe_target import Target\n"
         f"p = Prober(Config(targets=[Target(name='t', url={server.url!r})], samples={str(tmp_path / 's')!r}))\n"
         "p.start(); print(p.pid, flush=True); time.sleep(60)"
     )
