@@ -21,13 +21,16 @@ import uvloop
 import yaml
 from msgspec.structs import replace
 
+from evenkeel.chaos.clients.client import running
+from evenkeel.chaos.experiment.conclusion import collection
+
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.addresses.process import forwarder, measured
 from evenkeel.chaos.clients.helper_pods import AGNHOST_IMAGE
 from evenkeel.chaos.clients.outages import compute_outage
-from evenkeel.chaos.clients.probes import service_requests
+from evenkeel.chaos.clients.probes import probes
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
@@ -73,14 +76,14 @@ def compare(name: str, settings: Settings, targets: Sequence[Target]) -> str:
     series = []
     with block.opened():
         block.prepare()
-        with service_requests.sending(run.context, targets, run.disrupted_nodes) as sender:
+        with running(probes.patient(run.context, targets, run.disrupted_nodes)) as sender:
             time.sleep(BASELINE_S)
             block.start()
             block.wait_for_recovery()
-            time.sleep(service_requests.HANG_S + BASELINE_S)
-            series = sender.series()
+            time.sleep(probes.HANG_S + BASELINE_S)
+            series = sender.requests()
     if not series:
-        return f"| {name} | {block.conclusion().result().reason} |"
+        return f"| {name} | {collection.conclude(block.history).result().reason} |"
     inside, outside = series[0].history, measured(series[1].history)
 
     def usual_ms(history: CallHistory) -> float:

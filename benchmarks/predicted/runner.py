@@ -17,14 +17,13 @@ from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario
 from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.clients.probes import user_probes
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.conclusion import collection
+from evenkeel.chaos.experiment.conclusion import probe_history
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import baseline, probing
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
-from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
-from evenkeel.chaos.experiment.steps import preparation, recovery
+from evenkeel.chaos.experiment.measuring import baseline, cluster_probes, probe_status
+from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.poll_history import NEVER
@@ -113,18 +112,19 @@ def run_scenario(scenario: Scenario, victim: Victim, matrix: Matrix, testbed: Te
         loss=scenario, what=f"{victim.kind} {victim.name}", rows=rows, trouble="nothing was measured"
     )
     block = Block(run)
-    measurement = Measurement()
     with block.opened():
         try:
             block.prepare()
-            _start_prober(run, measurement, fault)
-            block.start()
-            recovery.observe(run, ProbeStatus(run, measurement))
-            scenario_run = finish_measurement(run, measurement, fault, scenario_run)
+            with Prober(_config(run, fault)) as prober:
+                baseline.Baseline(prober, list, baseline.MAX_SAMPLE_AGE_S).wait(
+                    run.experiment.baseline_s, baseline.TIMEOUT_S
+                )
+                block.start()
+                stopped = fault.disruption.stopped_probes
+                block.wait_for_recovery(until=lambda: not probe_status.last_failures([prober.recording()], stopped))
+                scenario_run = finish_measurement(run, prober, fault, scenario_run)
         except Exception as error:
             scenario_run = msgspec.structs.replace(scenario_run, trouble=str(error) or type(error).__name__)
-        finally:
-            measurement.stop()
     if run.interrupted:
         raise Interrupted(run.problems[-1])
     return scenario_run
@@ -146,42 +146,32 @@ def _experiment(scenario: Scenario, fault: TargetedFault, matrix: Matrix, rows: 
     return Experiment(name=f"predictions-{scenario}", fault=fault.id, target="", observe_s=(least, max(least, longest)))
 
 
-def _start_prober(run: ExperimentRun, measurement: Measurement, fault: TargetedFault) -> None:
-    """Start only the prober, with only the targets evaluated here, to leave the CPU to the services.
-
-    Raises:
-        NotMeasuredError: No baseline could be established.
-        ProberError: The prober did not start.
-    """
-    targets = [
-        target
-        for target in probing.targets(run, measurement)
-        if target.name in SHARED_TARGETS or target.kind == REFERENCE
-    ]
+def _config(run: ExperimentRun, fault: TargetedFault) -> Config:
+    """Probe only the targets that are evaluated here, to leave the CPU to the services."""
+    usual = (*cluster_probes.targets(run), *user_probes.from_options(run.context, run.settings))
+    targets = [target for target in usual if target.name in SHARED_TARGETS or target.kind == REFERENCE]
     slower = [msgspec.structs.replace(target, interval_s=PROBE_INTERVAL_S) for target in targets]
-    measurement.prober = Prober(Config(targets=[*slower, *fault.probe_targets], samples=str(run.samples_path)))
-    measurement.prober.start()
-    baseline.establish(run, measurement)
+    return Config(targets=[*slower, *fault.probe_targets], samples=str(run.samples_path))
 
 
 def finish_measurement(
-    run: ExperimentRun, measurement: Measurement, fault: TargetedFault, scenario_run: ScenarioRun
+    run: ExperimentRun, prober: Prober, fault: TargetedFault, scenario_run: ScenarioRun
 ) -> ScenarioRun:
     """Stop measuring before the rollback. An unverified fault or a prober that ended early invalidates the result."""
-    measurement.probed_until = clock.now()
-    measurement.active_prober.stop()
+    until = clock.now()
+    prober.stop()
     try:
-        recording = measurement.active_prober.recording()
+        recording = prober.recording()
     except (OSError, SamplesError) as error:
         return msgspec.structs.replace(scenario_run, trouble=str(error))
-    problems = collection.recording_problems(measurement, recording)
+    problems = probe_history.recording_problems(prober, recording)
     if run.times.proven == NEVER:
         problems = ["the fault is not proven to have happened", *run.problems]
     return msgspec.structs.replace(
         scenario_run,
         since=run.times.injected,
-        until=measurement.probed_until,
-        samples=measurement.active_prober.path.name,
+        until=until,
+        samples=prober.path.name,
         held=[f"{fault.namespace}/{service}" for service in sorted(fault.held)],
         trouble="; ".join(problems),
     )

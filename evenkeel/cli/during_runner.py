@@ -14,6 +14,7 @@ from typing import IO
 import psutil
 from msgspec.structs import replace
 
+from evenkeel.base.crash import raise_if_crash
 from evenkeel.base.result import model
 from evenkeel.base.result.measurement import with_measurements, worst_measurement
 from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED, exit_code_for
@@ -22,15 +23,14 @@ from evenkeel.base.timing.waiting import wait_until
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.prober.prober import ProberError
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment.block import Block, StepError
 from evenkeel.chaos.experiment.conclusion.disruptions import (
     POD_SAMPLES_FILE,
     REMAINDER,
     SAMPLES_FILE,
     results,
 )
-from evenkeel.chaos.experiment.observation import ObservingClients
-from evenkeel.chaos.experiment.runner import UsageError, without_fault
+from evenkeel.chaos.experiment.observation import DuringClients
+from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.history import history_file
 from evenkeel.chaos.history.follower import MAX_SETTLING_S
 from evenkeel.chaos.prove.plan import during
@@ -38,7 +38,7 @@ from evenkeel.chaos.prove.plan.during import HOW_TO_PROBE
 from evenkeel.chaos.prove.plan.scope import Scope
 from evenkeel.chaos.prove.run import recording
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text
-from evenkeel.chaos.safety.interrupt import collected_signals
+from evenkeel.chaos.safety.interrupt import Interrupted, collected_signals, graceful_shutdown
 from evenkeel.chaos.safety.process import Process
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_result, print_stderr, wrap_to_terminal
 from evenkeel.cli.prove_runner import WRITE_HINT
@@ -56,47 +56,50 @@ MAX_SILENCE_S = 300.0  # some CI systems end a job that prints nothing for ten m
 
 
 def execute(service: str, settings: Settings, command: str, *, probe_pods: bool, json: bool) -> int:
-    """Observe while `command` runs. Write the report, and return the exit code.
-
-    The observation is set up as an experiment without a fault. If it gives no results, the run is recorded with its
-    problems, and the command ends with an error.
-    """
+    """Observe while `command` runs. Write the report, and return the exit code."""
     if service and settings.namespace and "/" not in service:
         service = f"{settings.namespace}/{service}"
     scope = Scope(service=service) if service else Scope(namespaces=[settings.namespace])
     with exit_on_error(UsageError, ClusterError, ValueError):
         plan, snapshot = during.plan(settings, scope, probe_pods=probe_pods)
-        run = without_fault(REMAINDER, settings)
     with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):
         writer = recording.start_run(snapshot, settings)
     assert writer.directory is not None
-    run.settings = replace(run.settings, run_directory=str(writer.directory))
-    clients = ObservingClients(run, plan)
-    # A `Block` runs the steps of one experiment. Here, `begin` starts the probes and injects nothing.
-    block = Block(run, clients=clients)
-    code = EXIT_INTERRUPTED
-    with block.opened():
-        try:
-            block.begin()
-        except StepError as error:
-            code = EXIT_INTERNAL_ERROR if isinstance(error.__cause__, ProberError) else EXIT_BAD_INPUT
-            raise
-        with collected_signals() as signals:
-            _announce(clients)
-            with _showing_news(clients):
-                check = _run_until_settled(clients, command, signals, json=json)
-            experiments = results(history_file.keep(clients.finish([check]), str(writer.directory), REMAINDER))
-            code = _conclude(clients, writer, experiments, interrupted=bool(signals), json=json)
-    if not writer.run.experiments:
-        for name in (SAMPLES_FILE, POD_SAMPLES_FILE):
-            (writer.directory / name).unlink(missing_ok=True)
-        writer.run.problems += run.problems
-        writer.finish(model.State.INTERRUPTED if run.interrupted else model.State.FINISHED, code)
-        exit_with_error(f"the command was not run: {'; '.join(run.problems)}", code=code)
-    return code
+    clients = DuringClients(replace(settings, run_directory=str(writer.directory)), plan)
+    try:
+        with graceful_shutdown():
+            _start(clients, writer)
+            with collected_signals() as signals:
+                _announce(clients)
+                with _showing_news(clients):
+                    check = _run_until_settled(clients, command, signals, json=json)
+                experiments = results(history_file.keep(clients.finish([check]), str(writer.directory), REMAINDER))
+                return _conclude(clients, writer, experiments, interrupted=bool(signals), json=json)
+    finally:
+        clients.stop()
 
 
-def _announce(clients: ObservingClients) -> None:
+def _start(clients: DuringClients, writer: RunWriter) -> None:
+    """Start the clients. If that fails, record the run with its problem, and exit."""
+    try:
+        clients.start()
+        return
+    except Interrupted as signal_name:
+        problem, state, code = f"interrupted by {signal_name}", model.State.INTERRUPTED, EXIT_INTERRUPTED
+    except Exception as error:
+        raise_if_crash(error)
+        problem, state = str(error), model.State.FINISHED
+        code = EXIT_INTERNAL_ERROR if isinstance(error, ProberError) else EXIT_BAD_INPUT
+    clients.stop()
+    assert writer.directory is not None
+    for name in (SAMPLES_FILE, POD_SAMPLES_FILE):
+        (writer.directory / name).unlink(missing_ok=True)
+    writer.run.problems.append(problem)
+    writer.finish(state, code)
+    exit_with_error(f"the command was not run: {problem}", code=code)
+
+
+def _announce(clients: DuringClients) -> None:
     names = list(dict.fromkeys(subject.row.name for subject in clients.plan.subjects))
     _say(f"Observing {join_truncated(names, MAX_NAMES)}. Ctrl-C ends it sooner, and still writes the report.")
     if clients.plan.unprobed:
@@ -104,7 +107,7 @@ def _announce(clients: ObservingClients) -> None:
 
 
 @contextmanager
-def _showing_news(clients: ObservingClients) -> Iterator[None]:
+def _showing_news(clients: DuringClients) -> Iterator[None]:
     """Print the changes of nodes and pods as they happen, and a sign of life when there has been none for long."""
     ended = threading.Event()
 
@@ -130,7 +133,7 @@ def _showing_news(clients: ObservingClients) -> Iterator[None]:
         thread.join(NEWS_INTERVAL_S)
 
 
-def _run_until_settled(clients: ObservingClients, command: str, signals: Sequence[int], *, json: bool) -> Check:
+def _run_until_settled(clients: DuringClients, command: str, signals: Sequence[int], *, json: bool) -> Check:
     """Run `command`, wait until the pods have settled or a signal arrives, and return how the command ended."""
     check = run_command(command, signals, stdout=sys.__stderr__ if json else None)
     ended = clock.now()
@@ -189,7 +192,7 @@ def _say(text: str) -> None:
 
 
 def _conclude(
-    clients: ObservingClients, writer: RunWriter, experiments: list[Result], *, interrupted: bool, json: bool
+    clients: DuringClients, writer: RunWriter, experiments: list[Result], *, interrupted: bool, json: bool
 ) -> int:
     """Put the results into the run, write its reports, print the summary, and return the exit code."""
     run = writer.run

@@ -30,7 +30,7 @@ from evenkeel.chaos.context.application import pods_of, workloads_of
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.block_clients import BlockClients, Probes, StopProbes
+from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.experiment import Experiment as Definition
@@ -334,23 +334,19 @@ class Chaos:
         __tracebackhide__ = True
         self._before_fault()
         run = preparation.open_run(experiment, settings, fault)
-        # If the application must survive the fault, its probes decide the verdict. Otherwise it is probed only if a
-        # stop condition limits outages, because that limit must hold even if the test has no client of its own.
-        clients_without_verdict = StopProbes if stop_conditions.outage_limit_s(run) else BlockClients
-        clients = Probes(run) if settings.must_survive else clients_without_verdict(run)
         on_outage = stop_conditions.on_outage(run, partial(outage_over, self._clients, run.times))
-        block = Block(run, [stop_conditions.on_watchdog(run), *on_outage], clients)
+        block = Block(run, [stop_conditions.on_watchdog(run), *on_outage])
+        # A stop condition on outages needs probes, because it must hold even if the test has no client of its own.
+        record = BlockRecord(block, MeasuredBlock(block) if settings.must_survive or on_outage else None)
         statement = entered(
-            block, self._clients, start=start, recording=self._recording(block), session=self._request.node.session
+            record, self._clients, start=start, recording=self._recording(record), session=self._request.node.session
         )
         return self._with_check.expect(experiment.name, statement)
 
     @contextmanager
-    def _recording(self, block: Block) -> Iterator[None]:
-        """Keep a record of `block` for the reports, and close the record when the `with` statement ends."""
-        record = BlockRecord(block)
+    def _recording(self, record: BlockRecord) -> Iterator[None]:
         self._records.append(record)
-        self._faults.append(block.run.times)
+        self._faults.append(record.run.times)
         try:
             yield
         finally:

@@ -1,7 +1,6 @@
 """Builds the entry in run.json for a block of a test.
 
-A block is a `with chaos.fault(...)` statement, and it is *closed* once that statement has ended. The test's assertions
-take the place of the policy's limits, so the entry's verdict depends on whether the test passed.
+The test's assertions take the place of the policy's limits, so the entry's verdict depends on whether the test passed.
 """
 
 from __future__ import annotations
@@ -20,8 +19,10 @@ from evenkeel.base.result.verdict import merge
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.verdict import Decision
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.conclusion import grafana
+from evenkeel.chaos.experiment.conclusion import collection, grafana
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measured_block import MeasuredBlock
+from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.history import history_file
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.history import History, SavedCalls
@@ -39,6 +40,7 @@ class BlockRecord:
     """One block, and the worst outcome of the tests that relied on it."""
 
     block: Block
+    measured: MeasuredBlock | None = None
     # The fixture that opened the block, until its teardown. Every test that uses it may assert on the block.
     fixture: str = ""
     closed: Experiment | None = None  # the block's result without any test's outcome; None while it is open
@@ -53,9 +55,23 @@ class BlockRecord:
         """The state of the block."""
         return self.block.run
 
+    @property
+    def history(self) -> History:
+        """The history without the test's own clients. Probes that only serve a stop condition are left out."""
+        if self.measured is None:
+            return self.block.history
+        measured = self.measured.history
+        if self.run.settings.must_survive:
+            return measured
+        return replace(self.block.history, data_writes=measured.data_writes)
+
+    def result(self) -> Experiment:
+        """Return the result without any test's outcome."""
+        return collection.conclude(self.history).result()
+
     def close(self, item: pytest.Item, clients: Sequence[Client]) -> None:
         """Note that the block has ended during `item`."""
-        self.closed = replace(self.block.conclusion().result(), test=name_of(item))
+        self.closed = replace(self.result(), test=name_of(item))
         self.publish(item, clients)
 
     def verify_recovery(self, faults: Sequence[FaultTimes]) -> str:
@@ -67,10 +83,10 @@ class BlockRecord:
         if self.closed is None or self._is_verified:
             return ""
         self._is_verified = True
-        had_passed = self.block.conclusion().result().verdict == Verdict.PASS
+        had_passed = self.result().verdict == Verdict.PASS
         later = [fault.injected for fault in faults if fault.injected > self.run.times.rollback_finished]
-        self.block.verify_recovery(next_fault=min(later, default=NEVER))
-        result = self.block.conclusion().result()
+        metrics.verify_recovery(self.run, next_fault=min(later, default=NEVER))
+        result = self.result()
         return f"{result.name}: {result.reason}" if had_passed and result.verdict != Verdict.PASS else ""
 
     def annotate(self) -> None:
@@ -92,7 +108,7 @@ class BlockRecord:
         if self.closed is None:
             return
         calls_by_client = {client: calls for client in clients if (calls := calls_during(client, self.run.times))}
-        history = self.block.history
+        history = self.history
         # The results for the Services move into `experiment`, where those of the test's probe clients join them.
         history = replace(
             history,

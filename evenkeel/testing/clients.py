@@ -1,9 +1,4 @@
-"""The objects that `chaos.client`, `chaos.writes`, `chaos.journey` and `chaos.locust` yield.
-
-A client makes calls during a `with` statement, its *block*. A *figure* is a number that is computed from those calls.
-A call is *unmeasured* if Evenkeel's own relay to the cluster was slow or broken at the time. The `problem` of a
-history says why the client itself does not work. A client's `_final` history is None until its block has ended.
-"""
+"""The objects that `chaos.client`, `chaos.writes`, `chaos.journey` and `chaos.locust` yield."""
 
 from __future__ import annotations
 
@@ -25,7 +20,7 @@ from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.clients import figures
-from evenkeel.chaos.clients.addresses.process import measured
+from evenkeel.chaos.clients.client import Client as Source
 from evenkeel.chaos.clients.figures import NotMeasuredError, Span
 from evenkeel.chaos.clients.functions import journeys, read_back
 from evenkeel.chaos.clients.functions.caller import name_of
@@ -208,12 +203,13 @@ class Figures:
 class Client(Figures, ABC):
     """A client that runs during a `with` statement. `Chaos.client` and `Chaos.locust` yield it."""
 
-    def __init__(self, name: str, patience_s: float) -> None:
+    def __init__(self, name: str, source: Source, patience_s: float) -> None:
         super().__init__(name, lambda wait: replace(self._history(wait), faults=self._faults))
+        self._source = source
         self._faults: Sequence[FaultTimes] = ()
         self._patience_s = patience_s + MAX_SAMPLE_WAIT_S  # the longest wait for the result of a new call
         self._started = NEVER
-        self._final: CallHistory | None = None
+        self._final: CallHistory | None = None  # once its block has ended
 
     def succeeding(self) -> bool:
         """Wait for new calls, and return whether they all succeed.
@@ -258,35 +254,29 @@ class Client(Figures, ABC):
 
     @abstractmethod
     def _start(self, *, disturbed: bool) -> float:
-        """Start the calls, and return the monotonic time at which the warm-up ended.
+        """Start the calls, and return when the warm-up ended. If `disturbed`, a fault is in effect already."""
 
-        `disturbed` says that a fault is in effect already, so that the first calls may fail.
-        """
-
-    @abstractmethod
     def _recorded(self) -> CallHistory:
-        """Return the history so far, without waiting."""
+        return self._source.history(self._started)
 
-    @abstractmethod
     def _finish(self) -> CallHistory:
-        """Wait for the last calls, and return the whole history."""
-
-    @abstractmethod
-    def _stop(self) -> None:
-        """End the calls now, also if `_start` has failed."""
+        return self._history(wait=True)
 
 
 class FunctionClient(Client):
     """A function that is called on a schedule."""
 
-    def __init__(self, schedule: Schedule) -> None:
-        super().__init__(schedule.name, schedule.interval_s + 2 * schedule.timeout_s)
+    def __init__(self, schedule: Schedule, source: Source | None = None) -> None:
+        super().__init__(schedule.name, source or schedule, schedule.interval_s + 2 * schedule.timeout_s)
         self._schedule = schedule
         self._messages = schedule.messages
 
     def _start(self, *, disturbed: bool) -> float:
         __tracebackhide__ = True
-        self._schedule.start()
+        try:
+            self._source.start()
+        except journeys.JourneyError as error:
+            raise pytest.fail.Exception(str(error), pytrace=False) from None
         return self._warm_up(disturbed=disturbed)
 
     def _warm_up(self, *, disturbed: bool) -> float:
@@ -315,15 +305,9 @@ class FunctionClient(Client):
             "so let it open any connection that is bound to those."
         )
 
-    def _recorded(self) -> CallHistory:
-        return measured(self._schedule.history(self._started))
-
     def _finish(self) -> CallHistory:
         self._schedule.finish()
         return self._recorded()
-
-    def _stop(self) -> None:
-        self._schedule.stop()
 
 
 class Writes(FunctionClient):
@@ -354,9 +338,8 @@ class Writes(FunctionClient):
         """Read the stored numbers back, and return the numbers of one `kind`: `LOST` or `DUPLICATED`."""
         if span.history.problem:
             raise NotMeasuredError(span.history.problem)
-        # `span` lacks the unmeasured calls, so take all calls from the schedule. An acknowledgement counts even if the
-        # relay was slow, and the number of a write follows from its position among all calls.
-        writes = self._schedule.history(self._started).between(-NEVER, span.end if self._fault else NEVER)
+        # An acknowledgement counts even if the relay was slow, and a write's number is its position among all calls.
+        writes = self._schedule.all_calls(self._started).between(-NEVER, span.end if self._fault else NEVER)
         found = read_back.check(writes, self._first, self._read_back, self._schedule.timeout_s)
         # If every acknowledged write is missing, `read_back` is probably wrong, so "no duplicates" proves nothing.
         if not found[kind] and len(found[LOST]) == sum(not write.error for write in writes):
@@ -372,7 +355,7 @@ class Journey(FunctionClient):
     """
 
     def __init__(self, journey: journeys.Journey, redelivery_s: float) -> None:
-        super().__init__(journey.schedule)
+        super().__init__(journey.schedule, journey)
         self._redelivery_s = redelivery_s
         self._journey = journey
         self._check_failure = ""
@@ -425,28 +408,13 @@ class Journey(FunctionClient):
             raise NotMeasuredError("no call has returned a check; return a function that says whether the work is done")
         return settlement.lost
 
-    def _start(self, *, disturbed: bool) -> float:
-        __tracebackhide__ = True
-        try:
-            self._journey.start()
-        except journeys.JourneyError as error:
-            raise pytest.fail.Exception(str(error), pytrace=False) from None
-        return self._warm_up(disturbed=disturbed)
-
-    def _recorded(self) -> CallHistory:
-        return self._journey.history(self._started)
-
-    def _stop(self) -> None:
-        self._journey.stop()
-
 
 class LocustClient(Client):
     """The users of a locustfile."""
 
     def __init__(self, traffic: Traffic, fallback_host: str) -> None:
-        super().__init__(Path(traffic.locustfile).name, 2 * traffic.timeout_s)
-        self._launch = partial(UserTraffic, traffic, fallback_host, None)
-        self._traffic: UserTraffic | None = None
+        self._traffic = UserTraffic(traffic, fallback_host)
+        super().__init__(Path(traffic.locustfile).name, self._traffic, 2 * traffic.timeout_s)
 
     def _start(self, *, disturbed: bool) -> float:
         """Launch Locust, and return the monotonic time from which its requests count.
@@ -455,9 +423,9 @@ class LocustClient(Client):
         for the users to start, and all their requests count.
         """
         __tracebackhide__ = True
-        launched = clock.now()
+        traffic, launched = self._traffic, clock.now()
         try:
-            traffic = self._traffic = self._launch()
+            traffic.start()
             if not disturbed:
                 traffic.wait_for_baseline()
                 return clock.now()
@@ -466,16 +434,6 @@ class LocustClient(Client):
         except LocustfileError as error:
             problem = str(error)
         pytest.fail(problem)
-
-    def _recorded(self) -> CallHistory:
-        return CallHistory.of(()) if self._traffic is None else self._traffic.history(self._started)
-
-    def _finish(self) -> CallHistory:
-        return self._history(wait=True)
-
-    def _stop(self) -> None:
-        if self._traffic is not None:
-            self._traffic.stop()
 
 
 @contextmanager
@@ -504,7 +462,7 @@ def running(client: AnyClient, clients: list[Client], faults: Sequence[FaultTime
         try:
             client._final = client._history(wait=False)  # unchanged if it was set above
         finally:
-            client._stop()
+            client._source.stop()
     if client._final.problem:  # a test may rely on the load without reading a figure
         pytest.fail(f"client {client.name} did not work throughout its block: {client._final.problem}")
 

@@ -1,13 +1,9 @@
-"""`FaultBlock`, which `chaos.fault` yields, and the context manager that turns a block's problems into failures.
-
-A *block* is a `with` statement that keeps a fault in place. A fault is *proven* once it has been seen to take effect.
-The time of a step that has not happened is `NEVER`, which is infinity.
-"""
+"""`FaultBlock`, which `chaos.fault` yields, and the context manager that turns a block's problems into failures."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager
 
 import pytest
 from msgspec.structs import replace
@@ -16,12 +12,15 @@ from evenkeel.base import progress
 from evenkeel.base.result.model import Verdict
 from evenkeel.base.timing import clock
 from evenkeel.chaos.context import container_starts
-from evenkeel.chaos.experiment.block import Block, StepError
+from evenkeel.chaos.experiment.block import StepError
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.faults.observers import recovery_steps
 from evenkeel.chaos.faults.restarts import pod_changes
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.safety.interrupt import MESSAGE, Interrupted
+from evenkeel.testing.block_record import BlockRecord
 from evenkeel.testing.clients import Client, await_samples
 from evenkeel.testing.outcome import Outcome
 
@@ -29,10 +28,11 @@ from evenkeel.testing.outcome import Outcome
 class FaultBlock:
     """A fault that is in place, or prepared, within a `with` statement. `Chaos.fault` yields it."""
 
-    def __init__(self, block: Block, clients: Sequence[Client] = ()) -> None:
-        self._block = block
+    def __init__(self, record: BlockRecord, clients: Sequence[Client] = ()) -> None:
+        self._record = record
+        self._steps = record.measured or record.block
         self._clients = clients
-        self._run = block.run
+        self._run = record.run
 
     def __repr__(self) -> str:
         return f"<{self._run.experiment.name} of {self._run.victim}>"
@@ -79,11 +79,11 @@ class FaultBlock:
         The test fails if it reads this property within the block, or if the fault had no probes.
         """
         __tracebackhide__ = True
-        result = self._block.conclusion().result()
+        result = self._record.result()
         if not result.targets:
             pytest.fail(f"{self} has no measurements: pass probes=True, and read them after the block")
         if result.verdict != Verdict.PASS:
-            pytest.fail(_problem(self._block))
+            pytest.fail(_problem(self._record))
         return Outcome(result)
 
     def start(self) -> None:
@@ -98,8 +98,8 @@ class FaultBlock:
         __tracebackhide__ = True
         if min(self.times.injected, self.times.rollback_started) < NEVER:
             raise RuntimeError(f"{self} can't start twice or after its end; pass start=False to choose the moment")
-        self._block.recheck()
-        _inject(self._block)
+        self._steps.recheck()
+        self._inject()
 
     def wait_for_recovery(self, *, within_s: float | None = None) -> None:
         """Wait until Kubernetes has recovered as far as it can while the fault is in place.
@@ -124,7 +124,7 @@ class FaultBlock:
         deadline = (clock.now() if waits_for_test else since) + timeout_s
         # The block reads its shortest and longest wait from the experiment, so they are replaced for this one call.
         run.experiment = replace(run.experiment, observe_s=(shortest_s, deadline - self.times.injection_finished))
-        self._block.wait_for_recovery()
+        self._steps.wait_for_recovery()
         run.experiment = replace(run.experiment, observe_s=default_limits)
         # A step of the recovery, such as a Ready replacement, is required if a poller watches for it.
         required_steps = [step for step in recovery_steps(run.fault.observers, run.observed) if step.poller]
@@ -150,89 +150,90 @@ class FaultBlock:
     def stop(self) -> None:
         """Roll the fault back and wait for a healthy cluster now, instead of at the end of the block."""
         __tracebackhide__ = True
-        _complete(self._block, self._clients)
-        self._block.stop()
+        self._complete()
+        self._steps.stop()
+        _require_every_edge(self._run)
+
+    def _inject(self) -> None:
+        run = self._run
+        self._steps.start()
+        if run.times.proven == NEVER:
+            raise StepError(self._record.block, "; ".join(run.problems))
+        progress.report(f"{run.experiment.name} is in place")
+
+    def _complete(self) -> None:
+        """Wait until a rollback would no longer end the disruption before it was measured."""
+        __tracebackhide__ = True
+        run = self._run
+        if run.times.proven == NEVER or run.times.rollback_started < NEVER:
+            return
+        if not run.fault.is_transient:
+            await_samples(self._clients, run.times)
+        if run.recovered:
+            return
+        if run.settings.must_survive:
+            self._steps.wait_for_recovery()
+        elif run.fault.is_gradual:
+            self.wait_for_recovery()  # this one also fails the test if the recovery does not come in time
 
 
 @contextmanager
 def entered(
-    block: Block,
+    record: BlockRecord,
     clients: Sequence[Client],
     *,
     start: bool,
     recording: AbstractContextManager[None],
     session: pytest.Session,
 ) -> Iterator[FaultBlock]:
-    """Run a test's code within `block`, and fail the test unless the fault was proven and has ended without problems.
+    """Run a test's code within a block, and fail the test unless the fault was proven and has ended without problems.
 
-    The block prepares its fault, injects it if `start` is true, and rolls it back at the end. If the test's code raises
-    an exception, that exception is the failure, and the block's own problems are added to it as a note. The context
-    manager `recording` is entered around the block.
+    If the test's code raises an exception, that is the failure, and the block's own problems are added to it as a note.
     """
     __tracebackhide__ = True
-    block.run.has_test_code = True
+    block, measured, run = record.block, record.measured, record.run
+    fault = FaultBlock(record, clients)
     try:
-        with recording, block.opened():
-            block.prepare()
-            block.require_sustainable()  # refuses a fault that could end by itself before the test's code does
-            if start:
-                _inject(block)
-            yield FaultBlock(block, clients)
-            _complete(block, clients)
+        with recording, block.guarded(), ExitStack() as stack:
+            stack.callback(_require_every_edge, run)
+            if measured is not None:
+                stack.enter_context(measured.clients_running())
+            with block.opened():
+                fault._steps.prepare()
+                block.require_sustainable()
+                if start:
+                    fault._inject()
+                block.expect_changes()
+                yield fault
+                fault.stop()
     except (pytest.skip.Exception, pytest.xfail.Exception):
-        # A skip must not hide a failed rollback or a stop condition (`trigger`). Drop it then, to fail the test below.
-        has_gone_wrong = block.run.problems or block.run.trigger or block.conclusion().result().verdict == Verdict.FAIL
-        if not has_gone_wrong:
+        # A skip must not hide a failed rollback or a stop condition. Drop it then, to fail the test below.
+        if not (run.problems or run.trigger or record.result().verdict == Verdict.FAIL):
             raise
     except BaseException as error:
-        if problem := _problem(block):
+        if problem := _problem(record):
             error.add_note(problem)
         raise
     finally:
-        progress.report(f"{block.run.experiment.name} has ended")
+        progress.report(f"{run.experiment.name} has ended")
     if session.exitstatus == pytest.ExitCode.INTERRUPTED:
         # After Ctrl-C, pytest is tearing down a fixture. An exception would keep it from tearing down the others.
         return
-    # If the block has probes with limits, the test may read `outcome` next. So check the recovery in Prometheus now,
-    # instead of after the test.
-    if block.clients.has_limits:
-        block.verify_recovery()
-    if block.run.interrupted:
+    if run.settings.must_survive:  # the test may read `outcome` next
+        metrics.verify_recovery(run)
+    if run.interrupted:
         raise Interrupted(MESSAGE)
-    if problem := _problem(block):
+    if problem := _problem(record):
         pytest.fail(problem, pytrace=False)
 
 
-def _inject(block: Block) -> None:
-    """Inject the block's fault, and raise `StepError` unless it is proven."""
-    block.start()
-    if block.run.times.proven == NEVER:
-        raise StepError(block, "; ".join(block.run.problems))
-    progress.report(f"{block.run.experiment.name} is in place")
+def _require_every_edge(run: ExperimentRun) -> None:
+    """Withdraw the proof of a fault that has missed some of its edges, because assertions judge it as a whole."""
+    if run.injection.partial_effect and run.times.proven < NEVER:
+        run.times.proven = NEVER
+        run.problems.append(f"the fault on {run.victim} {run.injection.partial_effect}")
 
 
-def _complete(block: Block, clients: Sequence[Client]) -> None:
-    """Wait for whatever must happen before a fault that is still in place is rolled back.
-
-    If the fault disrupts until its rollback, wait until the clients have made calls. If it has probes, or is gradual
-    like a rollout, wait for the recovery. An earlier rollback would end the disruption before it was measured.
-    """
-    __tracebackhide__ = True
-    run = block.run
-    is_in_place = run.times.proven < NEVER and run.times.rollback_started == NEVER
-    if not is_in_place:
-        return
-    if not run.fault.is_transient:  # it disrupts until its rollback
-        await_samples(clients, run.times)
-    if run.recovered:
-        return
-    if run.settings.must_survive:  # it has probes
-        block.wait_for_recovery()
-    elif run.fault.is_gradual:
-        FaultBlock(block).wait_for_recovery()  # this one also fails the test if the recovery does not come in time
-
-
-def _problem(block: Block) -> str:
-    """Return why the block does not pass, or an empty string if it passes."""
-    result = block.conclusion().result()
+def _problem(record: BlockRecord) -> str:
+    result = record.result()
     return "" if result.verdict == Verdict.PASS else f"{result.name}: {result.reason}"

@@ -39,9 +39,9 @@ class _Runs(Client):
     """The runs of a test, as the calls of a client."""
 
     def __init__(self, name: str, test: Callable[[], None], max_outage_s: float) -> None:
-        super().__init__(name, patience_s=0.0)
+        super().__init__(name, self, patience_s=0.0)
         self._test = test
-        self.timeout_s = JITTER_S + max_outage_s  # `_start` adds `SLOWDOWN` times the first run's duration
+        self.timeout_s = JITTER_S + max_outage_s  # `start` adds `SLOWDOWN` times the first run's duration
         self.calls: list[Call] = []
         self.first_failure: BaseException | None = None
         self.latest_start = math.inf
@@ -73,22 +73,26 @@ class _Runs(Client):
                 self.first_failure = failure
         clock.sleep(max(0.0, INTERVAL_S - duration_s))
 
-    def _start(self, *, disturbed: bool) -> float:
-        """Run the test once without the fault, extend `timeout_s` by a multiple of its duration, and return its end."""
+    def start(self) -> None:
+        """Run the test once without the fault, and extend `timeout_s` by a multiple of its duration."""
         __tracebackhide__ = True
         start = clock.now()
         self._test()
         self.timeout_s += SLOWDOWN * (clock.now() - start)
-        return clock.now()
 
-    def _recorded(self) -> CallHistory:
-        return measured(CallHistory(tuple(self.calls), self._started, clock.now()))
+    def history(self, start: float) -> CallHistory:
+        return measured(CallHistory(tuple(self.calls), start, clock.now()))
+
+    def stop(self) -> None:
+        """Nothing runs in the background."""
+
+    def _start(self, *, disturbed: bool) -> float:
+        __tracebackhide__ = True
+        self.start()
+        return clock.now()
 
     def _finish(self) -> CallHistory:
         return self._recorded()
-
-    def _stop(self) -> None:
-        """Nothing runs in the background."""
 
 
 def run(name: str, test: Callable[[], None], mark: Mark, chaos: Chaos) -> None:
@@ -133,7 +137,7 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
                     if clock.now() > runs.latest_start + runs.timeout_s + INTERVAL_S:
                         break
             finally:
-                fault._block.stop()  # a run may hang until the rollback
+                fault._steps.stop()  # a run may hang until the rollback
         except BaseException as error:
             ended.set_exception(error)
         else:

@@ -11,7 +11,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from evenkeel.chaos.experiment.measuring.probing import LIGHT_API_PROBE_INTERVAL_S
+from evenkeel.chaos.experiment.measuring.cluster_probes import LIGHT_API_PROBE_INTERVAL_S
 from evenkeel.chaos.faults import catalogue
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest

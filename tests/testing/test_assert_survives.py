@@ -17,8 +17,7 @@ from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.measuring import preflight
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.experiment.measuring import probe_plan
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.kube.kinds import ALL_KINDS
 from evenkeel.kube.rest import Rest
@@ -90,7 +89,7 @@ def test_a_test_may_allow_more_than_the_policy(
 def test_an_application_that_got_no_request_is_not_known_to_survive_a_fault_elsewhere(
     with_policy: WithPolicy, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("evenkeel.chaos.experiment.measuring.services.hits_application", lambda *_: False)
+    monkeypatch.setattr("evenkeel.chaos.experiment.steps.selection.hits_application", lambda *_: False)
     with pytest.raises(pytest.fail.Exception, match="no request was sent"):
         Chaos(replace(with_policy(""), app_url=""), request).assert_survives("pod-kill")
     assert take_result(request)["verdict"] == "unknown"
@@ -117,9 +116,7 @@ def test_a_tier_that_names_a_service_applies_to_locust(
     experiment, fault = runner.find_experiment("pod-kill")
     settings = with_policy("tiers: {gold: {match: [reference/storefront], max_outage: 2s}}")
     run = preparation.open_run(experiment, settings, fault)
-    measurement = Measurement()
-    preflight.check(run, measurement)
-    assert measurement.limits(run).of_traffic(run.profile, run.context.applications[0]).seconds == 2
+    assert probe_plan.of_applications(run).limits.of_traffic(run.profile, run.context.applications[0]).seconds == 2
 
 
 def test_the_url_and_the_traffic_of_the_run_do_not_measure_another_application(

@@ -18,6 +18,7 @@ from evenkeel.base.timing import clock
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
+from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.safety.monitor import StopCondition
 from evenkeel.cli.custom_suites import imported_afresh
@@ -228,7 +229,7 @@ def test_a_block_that_one_thread_has_stopped_is_not_injected_by_another(api: Fak
         block.prepare()
         block.stop()
         block.start()
-    assert (api.cordoned(), block.conclusion().result().injected) == ([], None)
+    assert (api.cordoned(), collection.conclude(block.history).result().injected) == ([], None)
 
 
 def test_ctrl_c_in_a_marked_test_rolls_back_and_ends_the_run(run: Run, api: FakeApi) -> None:

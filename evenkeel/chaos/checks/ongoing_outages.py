@@ -61,23 +61,19 @@ def exceeded(
     since: float,
     now: float,
     ignored: Collection[str] = (),
-    needs_app: bool = True,
 ) -> str:
     """Describe an outage that has lasted longer than `limit_s` seconds, or return an empty string if there is none.
 
     `since` and `now` are readings of the monotonic clock. Targets whose kind is in `ignored` do not count.
 
     Raises:
-        NoProbesError: The application is not probed, or no client has reported on a target for so long that its
-            outage may be over the limit.
+        NoProbesError: No client has reported on a target for so long that its outage may be over the limit.
     """
     has_recent_result: dict[str, bool] = {}  # by target; one client with a recent result is enough
-    kinds = set()
     for recording in recordings:
         for target in recording.targets:
             if target.kind in ignored:
                 continue
-            kinds.add(target.kind)
             samples = [
                 sample
                 for sample in recording.samples[target.name]
@@ -92,11 +88,6 @@ def exceeded(
             allowed_silence_s = max(MIN_PROBE_RESULT_WAIT_S + target.timeout_s, limit_s - ongoing_s)
             is_recent = now - latest <= allowed_silence_s
             has_recent_result[target.name] = has_recent_result.get(target.name, False) or is_recent
-    if needs_app and "app" not in kinds:
-        raise NoProbesError(
-            "the application is not probed; give --app-url, "
-            "or grant the permissions for the in-cluster prober (`evenkeel cluster role --fault api`)"
-        )
     if silent := [name for name, reported in has_recent_result.items() if not reported]:
         raise NoProbesError(
             f"can't tell whether there is an outage: there are no current probe results for {', '.join(silent)}"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import secrets
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 import msgspec
@@ -17,9 +17,12 @@ from evenkeel.chaos.faults.fault import Evidence, Fault
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.retries import Retries
 from evenkeel.chaos.faults.victim import Victim
+from evenkeel.chaos.history.client_limits import ClientLimits
 from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
+from evenkeel.chaos.history.metrics import Metrics, NoMetrics, Reading
 from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.history.observer import Observer
+from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.record import Influence, Interference
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.blast_radius import Footprint
@@ -27,6 +30,8 @@ from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.monitor import Monitor, Trigger
 from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.chaos.safety.safety_session import SafetySession
+from evenkeel.kube.clusters.cluster import Capability
+from evenkeel.kube.clusters.pressure import CpuUsage
 
 NO_VICTIM = Victim("", "")
 
@@ -46,15 +51,12 @@ class Injection(msgspec.Struct):
     journal_entry: int | None = None
     is_rollback_incomplete: bool = False  # a person must finish the rollback
     has_crashed: bool = False  # a new pod has crashed, so the application will not become healthy
+    partial_effect: str = ""  # which of its edges the fault has not affected
     retries: Retries = msgspec.field(default_factory=Retries)
 
 
 class ExperimentRun(msgspec.Struct):
-    """The state that the steps of one block share. The clients keep their state separately, in a `Measurement`.
-
-    No verdict is computed from this object directly. `conclusion.collection` first copies it into an
-    `ExperimentRecord`.
-    """
+    """The state that the steps of one block share."""
 
     experiment: Experiment
     fault: Fault
@@ -67,8 +69,6 @@ class ExperimentRun(msgspec.Struct):
     monitor: Monitor = msgspec.field(default_factory=Monitor)
     session: SafetySession | None = None
 
-    has_test_code: bool = False  # the caller's own code runs within the block, and may change the cluster
-    awaits_health: bool = True  # if False, the block does not wait for a healthy cluster after its rollback
     aimed_at_control_plane: bool = False
     victim: Victim = NO_VICTIM
     injection: Injection = msgspec.field(default_factory=Injection)
@@ -77,6 +77,12 @@ class ExperimentRun(msgspec.Struct):
     cut_short: bool = False  # a client or a stop condition ended the observation before the recovery
     interrupted: bool = False  # a signal such as Ctrl-C ended the block without a wait for the recovery
     trigger: Trigger | None = None  # the stop condition that had triggered when the block ended
+
+    changes_expected_from: float = NEVER  # from then on, code within the block may change the cluster
+    requests_ended: float = NEVER
+    cpu_usage: list[CpuUsage | None] = []  # of the machine that the nodes share, between the phases
+    objectives: Mapping[str, Reading] = {}
+    metrics: Metrics | NoMetrics | None = None
 
     problems: list[str] = []  # reasons why the verdict can't be a pass, in order of occurrence
     interference: list[Interference] = []
@@ -120,6 +126,21 @@ class ExperimentRun(msgspec.Struct):
         return nodes if hits_only_pods and not self.tests_control_plane else nodes | set(self.victim.nodes)
 
     @property
+    def affected_nodes(self) -> frozenset[str]:
+        """The nodes that the fault disrupts as a whole."""
+        return affected_nodes(self.fault, self.victim)
+
+    @property
+    def client_limits(self) -> ClientLimits:
+        """What the limits of clients depend on, as far as that is known without reading the cluster."""
+        stopped, settings = frozenset(self.fault.disruption.stopped_probes), self.settings
+        return ClientLimits(self.fault.id, stopped, {}, settings.must_survive, settings.max_outage_s)
+
+    def read_cpu_usage(self) -> None:
+        """Record the CPU counters of the machine that the nodes share, if they share one."""
+        self.cpu_usage.append(self.context.cluster.cpu_usage())
+
+    @property
     def samples_path(self) -> Path:
         """The file to which the prober writes its samples."""
         return self.settings.samples_directory() / f"{self.id}.samples"
@@ -137,3 +158,9 @@ class ExperimentRun(msgspec.Struct):
     def observed(self) -> Observation:
         """The state transitions observed so far, from which the fault is evaluated."""
         return Observation(self.context, self.victim, self.observer.changes, self.times.injected)
+
+
+def affected_nodes(fault: Fault, victim: Victim) -> frozenset[str]:
+    """Return the victim's nodes, unless the fault hits only pods or runs a command there."""
+    hits_nodes = victim.kind == "Node" or fault.requirements.capabilities - {Capability.NODE_EXEC}
+    return frozenset(victim.nodes if hits_nodes else ())

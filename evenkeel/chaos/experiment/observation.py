@@ -10,25 +10,33 @@ from functools import partial
 
 from msgspec.structs import replace
 
+from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.timing import clock
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.attribution import ObservedDisruption, find_disruptions
 from evenkeel.chaos.checks.series import OutageSeries
+from evenkeel.chaos.clients.client import running
 from evenkeel.chaos.clients.outages import (
     MAX_IGNORED_GAP_S,
     SUCCESS_THRESHOLD,
     Interval,
     merge_intervals,
 )
-from evenkeel.chaos.clients.prober.config import Config
+from evenkeel.chaos.clients.prober.inside import architectures
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.clients.probes.client import MAX_LAG_S
-from evenkeel.chaos.clients.probes.supervision import Supervisor
+from evenkeel.chaos.clients.probes import placements, probe_pod
+from evenkeel.chaos.clients.probes.merged_samples import OPTIONS, MergedSamples
+from evenkeel.chaos.clients.probes.placements import Placement
+from evenkeel.chaos.clients.probes.probe_pod import MAX_LAG_S
+from evenkeel.chaos.clients.probes.probes import Probes
+from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.clients.traffic import objectives
+from evenkeel.chaos.clients.traffic.objectives import Objectives
 from evenkeel.chaos.context.application import Application
-from evenkeel.chaos.experiment.block_clients import BlockClients
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.conclusion.disruptions import (
     POD_SAMPLES_FILE,
     REMAINDER,
@@ -37,17 +45,22 @@ from evenkeel.chaos.experiment.conclusion.disruptions import (
     ObservedRequest,
     period_of,
 )
-from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import own_traffic
 from evenkeel.chaos.experiment.measuring.baseline import Baseline
 from evenkeel.chaos.history import sample
 from evenkeel.chaos.history.cluster_history import ClusterHistory, NodeState
-from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.follower import Follower, ReadGap
 from evenkeel.chaos.history.history import History, client_keys, judging_keys
+from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.history.record import ExperimentRecord
 from evenkeel.chaos.result import UNKNOWN, Check, Result
+from evenkeel.chaos.safety import lever, preflight, records, run_namespace, safety_session
 from evenkeel.chaos.safety.blast_radius import belongs_to_job
+from evenkeel.chaos.safety.guard import GuardError
+from evenkeel.chaos.safety.journal import JournalError
+from evenkeel.chaos.safety.lease import LeaseBusyError
+from evenkeel.chaos.safety.state import StateError
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.pod import LabelSelector, Pod
 from evenkeel.kube.rest import Rest
@@ -61,7 +74,7 @@ GAP_CHECK = "not-observed"
 
 @dataclass(frozen=True, kw_only=True)
 class ObservationPlan:
-    """What a block observes, and the estimates and the policy with which it is compared."""
+    """What is observed, and the estimates and the policy with which it is compared."""
 
     cluster: Cluster
     profile: Profile
@@ -75,22 +88,19 @@ class ObservationPlan:
     applications: Sequence[Application] = ()  # the observed workloads, whose mesh the probe pods join
 
 
-class ObservingClients(BlockClients):
-    """The probes and the cluster watch of one observation.
+class DuringClients:
+    """The probes and the cluster watch of one observation. Only probe pods make it change anything in the cluster."""
 
-    They send only GET requests to the API server, unless a subject needs probe pods.
-    """
-
-    def __init__(self, run: ExperimentRun, plan: ObservationPlan) -> None:
-        super().__init__(run)
+    def __init__(self, settings: Settings, plan: ObservationPlan) -> None:
+        self._settings = settings
         self.plan = plan
         self.disruptions: Sequence[ObservedDisruption] = ()
         members = {name: partial(_is_replica, selector) for name, selector in plan.selectors.items()}
         self._follower = Follower(Rest.for_cluster(plan.cluster), ClusterHistory(members), nodes=plan.sees_nodes)
-        self._prober: Prober | None = None
-        self._pods: Supervisor | None = None
-        self._clients = ExitStack()
-        self._clock = run.clock
+        self._merged: MergedSamples | None = None
+        self._objectives: Objectives | None = None
+        self._stack = ExitStack()
+        self._clock = WallClock()
         self._since = self._suspended_s = 0.0
 
     def start(self) -> None:
@@ -103,33 +113,45 @@ class ObservingClients(BlockClients):
             ClusterError: The nodes or pods can't be read.
             ProberError: The prober did not start.
         """
-        cluster = self.plan.cluster
-        subjects = self.plan.subjects
-        directory = self.run.settings.samples_directory()
-        self.measurement.objectives = objectives.configured(self.run.settings, self.plan.profile, cluster)
-        if self.measurement.objectives is not None:
-            self.measurement.objectives.check()
-        self._clients.callback(self._follower.stop)
+        plan, directory = self.plan, self._settings.samples_directory()
+        self._objectives = objectives.configured(self._settings, plan.profile, plan.cluster)
+        if self._objectives is not None:
+            self._objectives.check()
+        self._stack.callback(self._follower.stop)
         self._follower.start()
-        # Each subject is one repeated request. Probe pods send those inside the cluster, and this machine the others.
-        if inside := [subject.target for subject in subjects if subject.inside]:
-            self._pods = Supervisor(cluster, inside, directory / POD_SAMPLES_FILE, self._nodes, self.plan.applications)
-            self._clients.callback(self._pods.remove)
-            self._pods.start()
-        if outside := [subject.target for subject in subjects if not subject.inside]:
-            config = Config(targets=outside, samples=str(directory / SAMPLES_FILE), max_duration_s=MAX_DURATION_S)
-            self._prober = self._clients.enter_context(Prober(config))
+        context = ExperimentContext(plan.cluster, Rest.for_cluster(plan.cluster), plan.applications)
+        inside = [subject.target for subject in plan.subjects if subject.inside]
+        outside = [subject.target for subject in plan.subjects if not subject.inside]
+        candidates = pod_placements(context, inside, self._nodes()) if inside else []
+        self._stack.callback(safety_session.end, plan.cluster)
+        probes = self._probes = Probes(
+            context,
+            inside,
+            outside,
+            candidates,
+            OPTIONS,
+            samples=directory / SAMPLES_FILE,
+            max_duration_s=MAX_DURATION_S,
+        )
+        try:
+            self._stack.enter_context(running(probes))
+        except (GuardError, JournalError, StateError, LeaseBusyError, ArtifactError) as error:
+            raise ProbeError(f"--probe-pods: {error}") from error
+        if inside:
+            self._merged = MergedSamples(probes, directory / POD_SAMPLES_FILE, self._nodes)
+            self._stack.callback(self._merged.stop)
+            self._merged.start()
         # The baseline must be long enough for a few successes in a row, even of the least frequent request.
-        length_s = SUCCESS_THRESHOLD * max(subject.target.interval_s for subject in subjects)
-        slowest_s = length_s + max(subject.target.timeout_s for subject in subjects)
-        get_probe_pods = list if self._pods is None else self._pods.clients  # `list()` returns no pods
-        baseline = Baseline(self._clock, self._prober, get_probe_pods, max_age_s=MAX_LAG_S + slowest_s)
+        length_s = SUCCESS_THRESHOLD * max(target.interval_s for target in (*inside, *outside))
+        slowest_s = length_s + max(target.timeout_s for target in (*inside, *outside))
+        baseline = Baseline(probes.prober, self._merged.pods if self._merged else list, MAX_LAG_S + slowest_s)
         baseline.wait(length_s, BASELINE_TIMEOUT_S + slowest_s)
         self._since = clock.now()
         self._suspended_s = sample.suspended_s()
 
     def stop(self) -> None:
-        self._clients.close()
+        """Stop the probes and the watch, and remove the probe pods. What can't be removed is left to the watchdog."""
+        self._stack.close()
 
     def _nodes(self) -> dict[str, NodeState]:
         with self._follower.lock:
@@ -158,10 +180,10 @@ class ObservingClients(BlockClients):
         period = Interval(self._since, clock.now())
         was_current = self._follower.is_current
         cluster_read_gaps = self._follower.stop()
-        if self._pods is not None:
-            self._pods.finish(period.end)
-        self._clients.close()
-        own_traffic.finish(self.measurement, period.start, period.end)
+        if self._merged is not None:
+            self._merged.finish(period.end)
+        self.stop()
+        readings = own_traffic.read_objectives(self._objectives, period.start, period.end)
         history = self._follower.history
         self.disruptions = find_disruptions(history.episodes, history.losses, self.plan.detection_s)
         subjects = [dataclasses.replace(subject, target=subject.target.public) for subject in self.plan.subjects]
@@ -171,8 +193,12 @@ class ObservingClients(BlockClients):
         from_pods = [outages for outages, subject in zip(series, self.plan.subjects, strict=True) if subject.inside]
         # `_read` fills the series with their samples, and yields the reasons why some samples may be missing.
         interruptions = [
-            *_read(self._prober, [outages for outages in series if outages not in from_pods], "the prober"),
-            *_read(self._pods, from_pods, "the supervision of the probe pods"),
+            *_read(
+                self._probes.prober,
+                [outages for outages in series if outages not in from_pods],
+                "the prober",
+            ),
+            *_read(self._merged, from_pods, "the supervision of the probe pods"),
         ]
         if (suspended_s := sample.suspended_s() - self._suspended_s) > MAX_IGNORED_GAP_S:
             interruptions.append(
@@ -194,7 +220,7 @@ class ObservingClients(BlockClients):
             client_keys=client_keys(self.plan.profile),
             clock=self._clock,
             times=FaultTimes(started=period.start, ended=period.end),
-            objectives=self.measurement.objective_readings,
+            objectives=readings,
             section=DuringSection(
                 subjects=subjects,
                 series={outages.target.name: outages for outages in series},
@@ -265,7 +291,25 @@ class ObservingClients(BlockClients):
             yield Check(name=GAP_CHECK, verdict=UNKNOWN, message=message, affects_verdict=False)
 
 
-def _read(source: Prober | Supervisor | None, series: Sequence[OutageSeries], name: str) -> Iterator[str]:
+def pod_placements(
+    context: ExperimentContext, targets: Sequence[Target], nodes: Mapping[str, NodeState]
+) -> list[Placement]:
+    """Return where the first probe pods may run. Raises `ProbeError` if a permission or a node is missing."""
+    needed = [*run_namespace.PERMISSIONS, *probe_pod.PERMISSIONS, *run_namespace.permissions(context.rest)]
+    needed += [*records.permissions(run_namespace.NAMESPACE), lever.PERMISSION]
+    needed += probe_pod.SECRET_PERMISSIONS if any(target.from_profile for target in targets) else ()
+    if refusals := preflight.require_permissions(context.rest, needed):
+        missing = ", ".join(refusal.observed for refusal in refusals)
+        raise ProbeError(f"--probe-pods: this account {missing}; grant that, or use probes that have a `url`")
+    candidates = placements.candidates(context, {name for name, node in nodes.items() if not node.in_service})
+    if not candidates:
+        raise ProbeError(
+            f"--probe-pods needs a Linux node with {' or '.join(architectures())} that is Ready and not cordoned"
+        )
+    return placements.spread(candidates, OPTIONS.pods)
+
+
+def _read(source: Prober | MergedSamples | None, series: Sequence[OutageSeries], name: str) -> Iterator[str]:
     """Add the samples of `source` to the series of its targets, and yield the reasons why some may be missing."""
     if source is None:
         return

@@ -13,7 +13,7 @@ from pathlib import Path
 import jinja2
 import msgspec
 
-from evenkeel.chaos.clients.probes import client
+from evenkeel.chaos.clients.probes import probe_pod
 from evenkeel.chaos.context.application import (
     DAEMON_SET,
     DEPLOYMENT,
@@ -76,7 +76,7 @@ def manifests(faults: Sequence[Fault], applications: Sequence[Application], opti
 
 def _cluster_permissions(faults: Sequence[Fault], applications: Sequence[Application]) -> set[Permission]:
     """Return all permissions that `faults` need in a run that is not confined to a namespace."""
-    needed = {*common_permissions(applications), *client.SECRET_PERMISSIONS}
+    needed = {*common_permissions(applications), *probe_pod.SECRET_PERMISSIONS}
     for fault in faults:
         of_fault = fault_permissions(fault.requirements.permissions, applications)
         needed.update(of_fault, portable.permissions(of_fault))
@@ -112,7 +112,7 @@ def namespace_manifests(faults: Sequence[Fault], namespace: str, custom: Sequenc
         *common_permissions(apps, confined_to=namespace),
         *(
             msgspec.structs.replace(permission, namespace=namespace)
-            for permission in (*PLAN_PERMISSIONS, *client.SECRET_PERMISSIONS)
+            for permission in (*PLAN_PERMISSIONS, *probe_pod.SECRET_PERMISSIONS)
         ),
     }
     for app in apps:

@@ -3,24 +3,27 @@
 from __future__ import annotations
 
 import logging
+from functools import partial
 
 from msgspec.structs import replace
 
 from evenkeel.base import progress
 from evenkeel.base.profile import ProfileError
-from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.starvation import SHARED_MACHINE_CHECK
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.audits import Audits
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.block_clients import Probes
-from evenkeel.chaos.experiment.conclusion import grafana
-from evenkeel.chaos.experiment.steps import preparation
+from evenkeel.chaos.experiment.conclusion import collection, grafana
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measured_block import MeasuredBlock
+from evenkeel.chaos.experiment.measuring import metrics, probe_status
+from evenkeel.chaos.experiment.steps import preparation, unaccepted_outage
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.history import history_file
+from evenkeel.chaos.history.history import History
 from evenkeel.chaos.history.record import ExperimentRecord
 from evenkeel.chaos.history.sample import ERRORS, ProbeOutcome
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Result
@@ -95,6 +98,22 @@ def _choose_attempt(first: Conclusion, second: Conclusion) -> Conclusion:
     return second.with_note(Check(name="first-attempt", verdict=UNKNOWN, message=initial.reason, affects_verdict=False))
 
 
+def _measure(run: ExperimentRun) -> History:
+    block = Block(run)
+    measured = MeasuredBlock(block)
+    with block.guarded(), measured.clients_running(), block.opened():
+        block.conditions += unaccepted_outage.conditions(run, partial(probe_status.limited_calls, measured.clients))
+        measured.prepare()
+        measured.start()
+        if not catalogue.is_built_in(run.fault):
+            block.run_to_end()  # a user's Chaos Toolkit file defines how long its fault lasts
+        measured.wait_for_recovery()
+        measured.stop()
+    history = measured.history
+    metrics.verify_recovery(run)
+    return replace(history, metrics=run.metrics)
+
+
 def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[Conclusion, bool, set[str] | None]:
     """Run the experiment once.
 
@@ -120,18 +139,10 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
             False,
             None,
         )
-    block = Block(experiment_run, clients=Probes(experiment_run))
-    with block.opened():
-        block.prepare()
-        block.start()
-        if not catalogue.is_built_in(fault):
-            block.run_to_end()  # a user's Chaos Toolkit file defines how long its fault lasts
-        block.wait_for_recovery()
-    block.verify_recovery()
-    conclusion = block.conclusion()
-    if conclusion.record.injected:
-        history = history_file.keep(block.history, settings.run_directory, experiment_run.id)
-        conclusion = judge(history, history.policy)
+    history = _measure(experiment_run)
+    if history.record.injected:
+        history = history_file.keep(history, settings.run_directory, experiment_run.id)
+    conclusion = collection.conclude(history)
     if note := grafana.annotate_run(settings, experiment_run.profile, conclusion.result()):
         conclusion = conclusion.with_note(note)
     built_in = catalogue.is_built_in(fault)  # the actions of a user's own file may not be repeatable

@@ -15,8 +15,7 @@ from evenkeel.chaos.clients.probes import startup
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.audits import Audits, for_cluster
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import preflight
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.experiment.measuring import probe_plan
 from evenkeel.chaos.experiment.run import run as run_one
 from evenkeel.chaos.experiment.steps import admission, consent, injection, preparation, selection
 from evenkeel.chaos.faults import catalogue
@@ -95,9 +94,7 @@ def without_fault(name: str, settings: Settings, permissions: tuple[Permission, 
     change.requirements = Requirements(permissions=permissions)
     change.disruption = FaultDisruption(only_pods=True)
     settings = msgspec.structs.replace(settings, app=(), on=None)
-    opened = preparation.open_run(Experiment(name=name, fault=name, target=""), settings, change)
-    opened.has_test_code, opened.awaits_health = True, False
-    return opened
+    return preparation.open_run(Experiment(name=name, fault=name, target=""), settings, change)
 
 
 def run(name: str, settings: Settings, target: str = "", audits: Audits | None = None) -> Result:
@@ -153,7 +150,7 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
         with reporting_crashes():
             preparation.check(experiment_run)
             if probes:
-                preflight.check(experiment_run, Measurement())
+                probe_plan.of_applications(experiment_run)
             preparation.require_health(experiment_run)
     except preparation.NotStartedError as error:
         preflight_error = error

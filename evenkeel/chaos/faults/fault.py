@@ -90,8 +90,8 @@ class Persistence:
     """
     escapes: Callable[[ExperimentContext, Victim], EscapeWatch] | None = None
     """A function that creates the fault's `EscapeWatch`, if pods or traffic can escape the fault."""
-    why_no_effect: Callable[[Victim, Evidence, bool], str] | None = None
-    """A function that returns why the fault has had no effect so far, or an empty string.
+    why_no_effect: Callable[[Victim, Evidence], tuple[str, bool]] | None = None
+    """A function that returns what the fault has not affected so far, and whether it has affected anything.
 
     It is for a fault that has an effect only when there is traffic, which a test may send at any time within the block.
     If the function still returns a reason just before the rollback, the fault is not proven. Its arguments are the

@@ -1,15 +1,15 @@
-"""The blocks of a load test: an outer block around the whole scenario, and an inner block for each fault.
-
-A `Block` runs the safety checks and the watchdog around a `with` statement, and rolls back its changes at the end.
-"""
+"""The safety checks and the clean-up around a load scenario, and a block for each of its faults."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from msgspec.structs import replace
+
 from evenkeel.base import progress
 from evenkeel.chaos.experiment.block import Block
+from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import stop_conditions
 from evenkeel.chaos.result import PASS
@@ -25,19 +25,23 @@ class LoadTestError(ClusterError):
 
 @contextmanager
 def around_scenario(block: Block) -> Iterator[None]:
-    """Run a scenario in `block`, and afterwards roll back the changes whose rollbacks the scenario has recorded.
+    """Guard a scenario with `block`, which injects nothing, and afterwards run the rollbacks that it has recorded.
 
     Raises:
         LoadTestError: The block was refused or not rolled back.
         Interrupted: A signal has arrived.
     """
     block.clean_up_timeout_s = CLEAN_UP_TIMEOUT_S
-    with block.opened():
+    with block.guarded():
+        block.check()
         block.guard()
-        block.begin()
         progress.report(f"{block.run.experiment.name}: running the load test")
         yield
-    _require_pass(block)
+    run = block.run
+    if run.interrupted:
+        raise Interrupted("a signal")
+    if problems := [*run.refusals, *run.problems, *([run.trigger.message] if run.trigger else [])]:
+        raise LoadTestError(f"{run.fault.id}: {'; '.join(problems)}")
 
 
 @contextmanager
@@ -56,19 +60,16 @@ def around_fault(run: ExperimentRun) -> Iterator[None]:
             f"{run.fault.id}: a load test has no probes with which to stop after an outage; "
             "remove --stop-after-outage, and `stop.outage_s` from the policy"
         )
-    run.has_test_code, run.awaits_health = True, False
+    run.experiment = replace(run.experiment, healthy_within_s=0)
     block = Block(run, [stop_conditions.on_watchdog(run)])
     with block.opened():
         block.prepare()
         block.start()
-        # After a problem, the body of the `with` statement is skipped, and `_require_pass` raises the error.
+        block.expect_changes()
         if not run.problems:
             yield
-    _require_pass(block)
-
-
-def _require_pass(block: Block) -> None:
+        block.roll_back()
     if block.run.interrupted:
         raise Interrupted("a signal")
-    if (result := block.conclusion().result()).verdict != PASS:
+    if (result := collection.conclude(block.history).with_facts(awaited_health=False).result()).verdict != PASS:
         raise LoadTestError(f"{result.fault}: {result.reason}")

@@ -7,7 +7,8 @@ measurements of the test, from which the verdict is computed.
 from __future__ import annotations
 
 import secrets
-from contextlib import suppress
+from contextlib import ExitStack, suppress
+from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -26,11 +27,11 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import own_traffic
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.runner import without_fault
 from evenkeel.chaos.history import history_file
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.history import ClusterEvents, History, client_keys, judging_keys
+from evenkeel.chaos.history.locust_recording import LocustRun
 from evenkeel.chaos.history.record import ExperimentRecord
 from evenkeel.chaos.load import catalogue
 from evenkeel.chaos.load.catalogue import UsageError
@@ -123,7 +124,6 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         started=timestamp(clock.unix_time()),
     )
     traffic_preflight.check(settings)
-    measurement = Measurement()
     cpu_usage = [cluster.cpu_usage()]
     times, record, recording, locust = FaultTimes(), ExperimentRecord(), LoadRecording(), None
     try:
@@ -136,12 +136,10 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
             context.rates = rates
             described.target = described.target or f"{context.namespace}/{SERVICE_UNDER_TEST}"
             try:
-                _run_beside_own_traffic(block.run, scenario, context, measurement, times)
-                locust = None if measurement.traffic is None else measurement.traffic.finish()
+                locust = _run_beside_own_traffic(block.run, scenario, context, times)
                 if lapse := access.describe_lapse(context.rest, times.started):
                     record = ExperimentRecord(problems=(lapse,))
             finally:
-                measurement.stop()
                 cpu_usage.append(cluster.cpu_usage())
                 recording = context.stop()
     except (LocustfileError, ObjectiveError) as error:
@@ -149,7 +147,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     except NotApplicableError as error:
         record = ExperimentRecord(not_applicable=str(error))
     except (ClusterError, TrafficError, LedgerError, GuardError, JournalError, RollbackError) as error:
-        described.reason_code = block.conclusion().measured.reason_code
+        described.reason_code = block.history.experiment.reason_code
         record = ExperimentRecord(problems=(f"{type(error).__name__.removesuffix('Error')}: {error}",))
     described.finished = timestamp(clock.unix_time())
     history = History(
@@ -161,7 +159,7 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         times=times,
         cluster=ClusterEvents(cpu_usage=cpu_usage),
         locust=locust,
-        objectives=measurement.objective_readings,
+        objectives=block.run.objectives,
         section=recording,
     )
     history = history_file.keep(history, settings.run_directory, f"{scenario.name}-{secrets.token_hex(3)}")
@@ -174,22 +172,30 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
 
 
 def _run_beside_own_traffic(
-    run: ExperimentRun, scenario: LoadScenario, context: LoadContext, measurement: Measurement, times: FaultTimes
-) -> None:
-    def start_objectives() -> None:
-        own_traffic.start_objectives(run, measurement)
+    run: ExperimentRun, scenario: LoadScenario, context: LoadContext, times: FaultTimes
+) -> LocustRun | None:
+    objectives = None
+
+    def begin() -> None:
+        nonlocal objectives
+        objectives = own_traffic.await_objectives(run)
         times.started = clock.now()
 
-    # This variant waits until the service is idle, so no other traffic may run. Only the objectives are read, from the
-    # moment at which the scenario's first requests succeed.
-    if context.variant == PROBES_VARIANT:
-        context.on_baseline = start_objectives
-    else:
-        own_traffic.start(run, measurement, lambda: request_limit(run.profile, scenario.controls[0]))
-    times.started = clock.now()
-    scenario.run(context)
-    times.ended = clock.now()
-    own_traffic.finish(measurement, times.started, times.ended)
+    with ExitStack() as stack:
+        # This variant waits until the service is idle, so no other traffic may run. Only the objectives are read, from
+        # the moment at which the scenario's first requests succeed.
+        if context.variant == PROBES_VARIANT:
+            traffic, context.on_baseline, times.started = None, begin, clock.now()
+        else:
+            limit = partial(request_limit, run.profile, scenario.controls[0])
+            traffic = stack.enter_context(own_traffic.users(run, limit))
+            begin()
+        scenario.run(context)
+        times.ended = clock.now()
+        if traffic is not None:
+            traffic.wait_until_conclusive(times.started)
+        run.objectives = own_traffic.read_objectives(objectives, times.started, times.ended)
+        return traffic.finish() if traffic else None
 
 
 def _create_context(run: ExperimentRun, settings: Settings, variant: str) -> LoadContext:

@@ -18,7 +18,8 @@ from evenkeel.base.installation import content
 from evenkeel.base.profile import fields, matches_any_glob
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.traffic.locustfile import IMPORT_TIMEOUT_S, LOCAL_HOSTS, Locust, Shape
+from evenkeel.chaos.clients.traffic.locustfile import IMPORT_TIMEOUT_S, LOCAL_HOSTS, Shape
+from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.load import seconds
 from evenkeel.chaos.load.seconds import TrafficStats
 from evenkeel.chaos.safety.process import TERMINATION_GRACE_S, terminate_group
@@ -117,12 +118,15 @@ class RunningTraffic:
             file = f"{LOADTESTS_DIRECTORY}/users/{traffic.user}.py"
             users = fields.Traffic(locustfile=file, host=traffic.host, users=1, spawn_rate=100)
             shape = "" if traffic.shape == STEERED else f"{LOADTESTS_DIRECTORY}/shapes/{traffic.shape}.py"
-            self._locust = Locust(users, "", shape=Shape(shape, traffic.arguments()))
-            _raise_priority(self._locust.pid)
+            self._client = UserTraffic(users, "", shape=Shape(shape, traffic.arguments()))
         else:
             self.traffic = replace(traffic, peak=0.0, base=0.0, per_user=0.0)
-            self._locust = Locust(replace(traffic.locustfile, users=1), "")
+            self._client = UserTraffic(replace(traffic.locustfile, users=1), "")
+        self._client.start()
+        self._locust = self._client.process
         self.pid = self._locust.pid
+        if traffic.locustfile is None:
+            _raise_priority(self.pid)
 
     def set_users(self, users: int) -> None:
         """Change the number of users of `STEERED` traffic. Raises `TrafficError` if Locust has ended."""
@@ -170,7 +174,7 @@ class RunningTraffic:
             terminate_group(self.pid, grace_s)
         elif self._stopped_at == math.inf:
             self.failure = self._locust.failure
-        self._locust.stop()
+        self._client.stop()
         if self.traffic.locustfile is not None and (exceptions := self._locust.recording().exceptions):
             self.failure = self.failure or f"a task raised {exceptions[0].description}"
 

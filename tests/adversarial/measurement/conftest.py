@@ -12,8 +12,8 @@ import msgspec
 import pytest
 
 from evenkeel.chaos.clients.prober.prober import Prober
+from evenkeel.chaos.clients.probes import probes
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment.measuring import probing
 from tests.chaos.clients.prober.local_server import LocalServer
 from tests.chaos.conftest import api as api
 from tests.chaos.conftest import quick as quick
@@ -36,7 +36,7 @@ class _TrackedProber(Prober):
 @pytest.fixture(autouse=True)
 def track_prober(monkeypatch: pytest.MonkeyPatch) -> None:
     """Record the experiment's prober for `current_prober`."""
-    monkeypatch.setattr(probing, "Prober", _TrackedProber)
+    monkeypatch.setattr(probes, "Prober", _TrackedProber)
 
 
 def current_prober() -> Prober:

@@ -6,7 +6,7 @@ import pytest
 
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.measuring import probing
+from evenkeel.chaos.experiment.measuring import clients
 from tests.adversarial.measurement.conftest import OnInjection, current_prober
 from tests.chaos.fake_api import FakeApi
 
@@ -16,7 +16,7 @@ pytestmark = pytest.mark.integration(waits=True)
 def test_result_is_unknown_when_the_prober_reaches_its_maximum_duration(
     api: FakeApi, settings: Settings, on_injection: OnInjection, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(probing, "MAX_DURATION_S", 2.5)
+    monkeypatch.setattr(clients, "MAX_DURATION_S", 2.5)
 
     def start_outage_after_prober_exits() -> None:
         while current_prober().alive:

@@ -201,10 +201,11 @@ def test_a_named_control_plane_node_must_leave_a_quorum(api: FakeApi, settings: 
     assert refused_objects(run) == ["etcd (3 members)"]
 
 
-def test_an_application_does_not_survive_on_a_worker_that_it_does_not_use(api: FakeApi, settings: Settings) -> None:
-    del api.objects[f"{PODS}/web-1"]
-    run = open_run(replace(settings, must_survive=True), "node-reboot", NamedNode("worker-3"))
-    assert len(refused_objects(run)) == 1
+def test_an_application_does_not_survive_on_a_worker_that_it_does_not_use(api: FakeApi, chaos: Chaos) -> None:
+    api.objects[f"{PODS}/web-1"]["spec"]["nodeName"] = "worker-2"
+    with pytest.raises(pytest.fail.Exception, match="has no Ready pod of Deployment reference/web"):
+        chaos.assert_survives("node-drain", on="node/worker-3")
+    assert api.cordoned() == []
 
 
 def test_a_block_on_a_node_needs_no_application(api: FakeApi, chaos: Chaos) -> None:

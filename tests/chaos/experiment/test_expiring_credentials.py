@@ -15,7 +15,7 @@ import pytest
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.experiment.measuring.clients import Clients
 from evenkeel.chaos.experiment.steps import recovery
 from evenkeel.kube import kubeconfig
 from tests.chaos.fake_api import FakeApi
@@ -76,16 +76,16 @@ def test_a_token_that_stays_expired_is_not_an_outage(
             plugin.output.unlink()
         observe(*arguments)
 
-    def log_in_and_clean_up(measurement: Measurement) -> None:
+    def log_in_and_clean_up(clients: Clients) -> None:
         api.revoked.clear()
-        clean_up(measurement)
+        clean_up(clients)
 
     observe = recovery.observe
-    clean_up = Measurement.stop
+    clean_up = Clients.stop
     api.replaces_pods = False  # the run cannot observe this without credentials
     monkeypatch.setattr(access, "API_ACCESS_LOST_TIMEOUT_S", 2.0)
     monkeypatch.setattr(recovery, "observe", expire)
-    monkeypatch.setattr(Measurement, "stop", log_in_and_clean_up)
+    monkeypatch.setattr(Clients, "stop", log_in_and_clean_up)
     result = runner.run("pod-kill", settings)
     assert result.verdict == "unknown", result.reason
     assert result.reason.startswith("not measured for")

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from math import inf
 from types import SimpleNamespace
-from typing import cast
 
 import pytest
 
 from evenkeel.base.timing import clock
-from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import probe_status
 from evenkeel.chaos.experiment.steps import recovery
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.history.fault_times import FaultTimes
@@ -25,6 +24,7 @@ def observe(
     cluster_s: float,
     clients_s: float,
     relapse_s: tuple[float, float] = (inf, inf),
+    traffic=None,
 ) -> tuple[float, bool]:
     """Return how long the fault stays in place if the cluster and its clients recover after these seconds, and
     whether it counts as recovered. The probes fail again during the interval `relapse_s`."""
@@ -37,17 +37,19 @@ def observe(
         monitor=checked,
         fault=SimpleNamespace(observers=()),
         recovered=False,
+        cut_short=False,
         **dict.fromkeys(("context", "observed")),
     )
     monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda _: False)
     monkeypatch.setattr(recovery, "refresh_evidence", lambda _: None)
     monkeypatch.setattr(recovery, "has_recovered", lambda *_: clock.now() >= cluster_s)
     monkeypatch.setattr(
-        recovery.Clients,
+        probe_status,
         "have_recovered",
         lambda _: clock.now() >= clients_s and not relapse_s[0] <= clock.now() < relapse_s[1],
     )
-    recovery.observe(cast("ExperimentRun", run), recovery.Clients(cast("ExperimentRun", run)))
+    clients = SimpleNamespace(run=run, prober=SimpleNamespace(ended_early=""), traffic=traffic)
+    recovery.observe(run, probe_status.recovery_condition(clients), meanwhile=lambda: None)
     return clock.now(), run.recovered
 
 
@@ -83,6 +85,6 @@ def test_failing_probes_are_observed_for_a_limited_time_after_the_cluster_has_re
 
 def test_the_users_traffic_is_watched_anew_after_the_probes_have_failed_again(monkeypatch: pytest.MonkeyPatch) -> None:
     experiment = Experiment(fault="F-04", target="worker", observe_s=(8, MAX_S))
-    monkeypatch.setattr(recovery.Clients, "are_conclusive", lambda self, since: clock.now() - since >= 10)
-    seconds, _ = observe(monkeypatch, experiment, cluster_s=20, clients_s=20, relapse_s=(25, 40))
+    traffic = SimpleNamespace(is_conclusive=lambda injected, recovered: clock.now() - recovered >= 10)
+    seconds, _ = observe(monkeypatch, experiment, cluster_s=20, clients_s=20, relapse_s=(25, 40), traffic=traffic)
     assert seconds == pytest.approx(50, abs=3 * recovery.POLL_S)

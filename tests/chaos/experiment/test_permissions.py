@@ -9,7 +9,7 @@ import msgspec
 import pytest
 import yaml
 
-from evenkeel.chaos.clients.probes import client
+from evenkeel.chaos.clients.probes import probe_pod
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import role, runner
@@ -69,7 +69,7 @@ def test_only_the_separate_node_role_grants_the_node_pods() -> None:
 def test_a_role_for_one_fault_grants_what_it_declares_and_nothing_else(fault: Fault) -> None:
     allowed = granted(documents(fault))
     declared = [*preparation.common_permissions(SHOP), *(p.within("shop") for p in fault.requirements.permissions)]
-    declared += client.SECRET_PERMISSIONS
+    declared += probe_pod.SECRET_PERMISSIONS
     declared += portable.permissions(p.within("shop") for p in fault.requirements.permissions)
     if role.reaches_other_namespaces(fault):
         declared += [*blast_radius.PERMISSIONS, *staged_updates.PERMISSIONS]

@@ -121,7 +121,7 @@ def test_the_dry_run_evaluates_every_condition_of_the_command_line(settings: Set
 def test_a_limit_on_the_outage_of_an_unprobed_application_refuses_a_fault_elsewhere(
     settings: Settings, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("evenkeel.chaos.experiment.measuring.services.hits_application", lambda *_: False)
+    monkeypatch.setattr("evenkeel.chaos.experiment.steps.selection.hits_application", lambda *_: False)
     result = runner.run("pod-kill", replace(settings, app_url="", stop_after_outage=5))
     assert "the application is not probed" in result.reason
     assert result.injected is None

@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
+from functools import partial
 from types import SimpleNamespace
-from typing import Any, cast
+from typing import Any
 
 import msgspec
 import pytest
 
 from evenkeel.base.timing import clock
-from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun, Injection
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
-from evenkeel.chaos.experiment.measuring.probe_status import ProbeStatus
+from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, Injection
+from evenkeel.chaos.experiment.measuring import probe_status
 from evenkeel.chaos.experiment.steps import recovery
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.faults.experiment import Experiment
@@ -68,8 +68,9 @@ class FakeRun:
 
 def wait_healthy(run: FakeRun, monkeypatch: pytest.MonkeyPatch) -> str:
     monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda context: False)
-    probes = ProbeStatus(cast("ExperimentRun", run), Measurement(prober=run.prober))
-    return recovery.wait_healthy(probes.run, probes)
+    clients = SimpleNamespace(run=run, prober=run.prober, probes=SimpleNamespace(pods=[]))
+    unsteady, api_failed = partial(probe_status.unsteady, clients), partial(probe_status.last_api_failure, clients)
+    return recovery.wait_healthy(run, unsteady, api_failed)
 
 
 @pytest.mark.parametrize(
@@ -97,8 +98,7 @@ def test_a_stop_condition_ends_the_wait_for_shutdowns_while_the_api_fails(monkey
 
     run.context.terminating_pods = fail_and_stop
     monkeypatch.setattr("evenkeel.chaos.clients.access.is_lost", lambda context: False)
-    clients = recovery.Clients(cast("ExperimentRun", run))
-    recovery.wait_healthy(clients.run, clients)
+    recovery.wait_healthy(run)
     assert (run.is_ending_early, run.problems) == (True, [])
 
 

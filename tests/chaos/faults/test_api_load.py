@@ -9,8 +9,7 @@ import pytest
 
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.measuring import probing
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.experiment.measuring import cluster_probes
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.files.custom import Custom
@@ -29,7 +28,7 @@ def is_about_the_control_plane(fault_id: str, target: str) -> bool:
 
 def api_probes_per_second(settings: Settings, fault_id: str, target: str) -> float:
     experiment, fault = runner.find_experiment(fault_id, target)
-    probed = probing.targets(preparation.open_run(experiment, settings, fault), Measurement())
+    probed = cluster_probes.targets(preparation.open_run(experiment, settings, fault))
     return sum(1 / probe.interval_s for probe in probed if probe.kind.startswith("api-"))
 
 

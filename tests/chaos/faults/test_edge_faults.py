@@ -16,11 +16,11 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.experiment.steps import consent, injection, preparation
 from evenkeel.chaos.faults.network import edge_resolution
 from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.history import EdgeEvents, Probes
 from evenkeel.chaos.history.sample import ProbeRecording
 from evenkeel.chaos.result import Result, Target, Verdict
 from evenkeel.kube.clusters.nodes.pod_filter import Destination
@@ -118,29 +118,20 @@ def test_a_dependency_without_an_address_is_refused(api: FakeApi, settings: Sett
         selected(settings, EDGE)
 
 
-class _Recorded:
-    """The prober of a finished run."""
-
-    ended_early = ""
-
-    def __init__(self, caller: Caller) -> None:
-        self._series = probed(caller, replace(PROBE, application="Deployment reference/web"), until=50)
-
-    def recording(self) -> ProbeRecording:
-        samples = {series.target.name: list(series.samples) for series in self._series}
-        return ProbeRecording(targets=[series.target for series in self._series], samples=samples, suspended_s=0)
-
-
 def concluded(run: ExperimentRun, caller: Caller, *traffic: Target, leak: str = "", **observed: Any) -> Result:
     run.problems = [leak] if leak else []
-    measurement = Measurement(steady_since=-3, connections_reset=12, probed_until=50)
     run.times = FaultTimes(injected=0, injection_finished=0, rollback_started=15, rollback_finished=15)
-    measurement.prober = _Recorded(caller)  # type: ignore[assignment]
-    measurement.edge_observations = [EdgeObservation(**{"hit_packets": 9, "reconnected": True} | observed)] * len(
-        run.victim.edges
+    probes = probed(caller, replace(PROBE, application="Deployment reference/web"), until=50)
+    samples = {series.target.name: list(series.samples) for series in probes}
+    recording = ProbeRecording(targets=[series.target for series in probes], samples=samples)
+    observations = [EdgeObservation(**{"hit_packets": 9, "reconnected": True} | observed)] * len(run.victim.edges)
+    history = replace(
+        collection.of_block(run),
+        probes=Probes(since=-3, until=50, outside=recording),
+        edges=EdgeEvents(edges=run.victim.edges, observations=observations, connections_reset=12),
     )
     result = Result(name="dependency-block", verdict=Verdict.UNKNOWN, targets=list(traffic))
-    dependencies.add_outcomes(collection.collect(run, measurement), run.profile, result)
+    dependencies.add_outcomes(history, run.profile, result)
     return result
 
 

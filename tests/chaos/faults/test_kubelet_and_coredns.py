@@ -13,7 +13,7 @@ import pytest
 from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import services
+from evenkeel.chaos.experiment.steps import selection
 from evenkeel.chaos.faults import pod_deletion, pod_dns
 from evenkeel.chaos.faults.network.coredns_kill import SELECTOR, CorednsKill
 from evenkeel.chaos.faults.nodes import kubelet_stop
@@ -80,7 +80,7 @@ def test_stopping_the_kubelet_of_the_applications_node_needs_a_request_that_meas
         experiment=SimpleNamespace(target="kubelet"),
         context=SimpleNamespace(on=on, app_namespace="shop"),
     )
-    assert services.hits_application(cast(ExperimentRun, run), KUBELET) is expected
+    assert selection.hits_application(cast(ExperimentRun, run), KUBELET) is expected
 
 
 def test_runtime_evidence_says_whether_the_kubelet_can_list_running_pods() -> None:

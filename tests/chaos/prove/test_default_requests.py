@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import nullcontext
 from unittest.mock import MagicMock
 
 import pytest
 
-from evenkeel.chaos.clients.probes import service_requests
-from evenkeel.chaos.clients.probes.service_requests import RequestHistory
+from evenkeel.chaos.clients.probes import default_requests
+from evenkeel.chaos.clients.probes.probes import RequestHistory
 from evenkeel.chaos.history.calls import CallHistory
 from evenkeel.chaos.history.sample import ProbeOutcome
 from tests.chaos.prove.trials import START, Failing, hanging, refused, requests
@@ -41,10 +40,10 @@ def test_a_page_is_awaited_only_while_it_may_be_warming_up(
         for now in range(within_s + 1):
             in_flight = [call.start for call in calls if call.start <= now < call.end]
             history = CallHistory([call for call in calls if call.end <= now], START, now, in_flight)
-            sender.series.return_value = [RequestHistory(target, history)]
+            sender.requests.return_value = [RequestHistory(target, history)]
             yield now
 
-    monkeypatch.setattr(service_requests, "sending", lambda *_: nullcontext(sender))
-    monkeypatch.setattr(service_requests, "attempts", each_second)
-    working = service_requests.try_pages(MagicMock(), [target], WARM_UP_S).targets
-    assert (bool(working), sender.series()[0].history.end) == (is_used, waits_s)
+    monkeypatch.setattr(default_requests, "patient", lambda *_: sender)
+    monkeypatch.setattr(default_requests, "attempts", each_second)
+    working = default_requests.try_pages(MagicMock(), [target], WARM_UP_S).targets
+    assert (bool(working), sender.requests()[0].history.end) == (is_used, waits_s)

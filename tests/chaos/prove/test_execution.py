@@ -347,6 +347,7 @@ def test_calls_overlap_while_responses_are_lost_however_long_the_injection_takes
     monkeypatch.setattr(execution, "preparation", MagicMock())
     monkeypatch.setattr(execution, "stop_conditions", MagicMock())
     monkeypatch.setattr(execution, "edge_filters", MagicMock())
+    monkeypatch.setattr(execution, "own_traffic", MagicMock())
     running, traffic = executor()
     running.repairer.was_interrupted = lambda: True  # the steps are taken, and nothing is watched afterwards
     traffic.start_bursts = note_burst

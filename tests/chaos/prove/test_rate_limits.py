@@ -9,7 +9,7 @@ import pytest
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission
-from evenkeel.chaos.clients.probes import service_requests
+from evenkeel.chaos.clients.probes import probes
 from evenkeel.chaos.clients.probes.merging import Merger, Witness
 from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, throttled
 from evenkeel.chaos.prove.run.execution import Executor, UnmeasuredError
@@ -23,7 +23,7 @@ def limited(name, start, end, *periods):
     """Return a probe as the run reads it from a prober that has met a rate limit from `start` to `end`."""
     sent = requests(name, *periods, Failing(start, end, ProbeOutcome.THROTTLED, 429))
     samples = sent.history.calls
-    history = service_requests._history(sent.target, samples, END, START)
+    history = probes._history(sent.target, samples, END, START)
     return dataclasses.replace(sent, history=history, throttled=[sample.scheduled for sample in throttled(samples)])
 
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from evenkeel.chaos.clients.probes.service_requests import _history
+from evenkeel.chaos.clients.probes.probes import _history
 from evenkeel.chaos.history.cluster_history import Seen
 from evenkeel.chaos.history.pod_lives import PodLives
 from evenkeel.chaos.history.probe_target import Target

@@ -17,6 +17,7 @@ from evenkeel.base.result.plan import Stage, WeaknessKind
 from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import Injection
 from evenkeel.chaos.experiment.steps import unaccepted_outage
 from evenkeel.chaos.history.calls import Call, CallHistory
@@ -109,4 +110,4 @@ def test_a_stopped_fault_of_a_plan_keeps_its_trial(api, settings, monkeypatch):
     [block], recorded = Executor(traffic, repairer).run(shop, fault(Scenario.POD, web), replace(settings, app_url=""))
     assert recorded.was_stopped
     assert 1 < recorded.lifted - recorded.injected < 10
-    assert block.conclusion().result().verdict == "fail"
+    assert collection.conclude(block.history).result().verdict == "fail"

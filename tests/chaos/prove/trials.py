@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Stage, Subject, Untested
 from evenkeel.chaos.checks.summary import Conclusion
-from evenkeel.chaos.clients.probes.service_requests import HANG_S
+from evenkeel.chaos.clients.probes.probes import HANG_S
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.history.pod_lives import PodLife

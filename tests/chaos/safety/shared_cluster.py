@@ -56,7 +56,7 @@ with block.opened():
     block.start()
     time.sleep(600)
 runner.clean_up(settings)
-result = block.conclusion().result()
+result = collection.conclude(block.history).result()
 print("RESULT", result.verdict, result.reason)
 """
 

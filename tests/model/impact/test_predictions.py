@@ -17,7 +17,6 @@ from benchmarks.predicted.services import SERVICES, webhooks, with_callees
 from evenkeel.base.result.matrix import Cell, Dependency, Effect, Matrix, Row, Scenario, Strength, TargetImpact
 from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.probe_target import Target
@@ -169,7 +168,7 @@ def test_the_result_is_unknown_if_the_fault_is_unproven_or_probes_are_missing(
         request.getfixturevalue("manual_clock").time = now + 10
         lost = runner.finish_measurement(
             run,
-            Measurement(prober=prober),
+            prober,
             fault,
             ScenarioRun(loss=Scenario.NODE, what="Node a", rows={"web": "shop/web"}),
         )

@@ -21,8 +21,8 @@ from evenkeel.chaos.clients.addresses import routes, variables
 from evenkeel.chaos.clients.addresses.messages import LOOPBACK, Connected
 from evenkeel.chaos.clients.addresses.process import TIMEOUT_S, AddressError, forwarder
 from evenkeel.chaos.clients.probes import placements, startup
-from evenkeel.chaos.clients.probes.client import PROGRAM, Client
 from evenkeel.chaos.clients.probes.pod_manifest import CONTAINER
+from evenkeel.chaos.clients.probes.probe_pod import PROGRAM, ProbePod
 from evenkeel.chaos.clients.probes.probe_pods import ProbePods
 from evenkeel.chaos.context.application import SERVICE, Application, workloads_of
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -47,7 +47,7 @@ class Relay:
     def __init__(self, cluster: Cluster) -> None:
         self._context = ExperimentContext(cluster, Rest.for_cluster(cluster), [])
         self._routes: dict[str, tuple[str, int] | None] = {}  # None: the Service was deleted
-        self._pod: Client | None = None
+        self._pod: ProbePod | None = None
         self._avoided: Collection[str] = ()  # the nodes of the latest fault
         self._removal = ExitStack()
         self._lock = threading.Lock()
@@ -105,7 +105,7 @@ class Relay:
         self._pod = None
         forwarder.disconnect()
 
-    def _new_pod(self) -> Client:
+    def _new_pod(self) -> ProbePod:
         """Start a new relay pod and return it. The current pod keeps running.
 
         The preferences for its node are, in order: a node other than the current pod's, a node that `evenkeel prove`
@@ -124,12 +124,12 @@ class Relay:
         )
         self._delete_unused_pods()
         # `start` returns all running pods, with the newest last.
-        *_, pod = self._pods.start(candidates, len(self._pods.clients) + 1)
+        *_, pod = self._pods.start(candidates, len(self._pods.pods) + 1)
         if pod is self._pod:
             raise AddressError("no other relay pod starts; see the events of its namespace")
         return pod
 
-    def _use(self, pod: Client) -> None:
+    def _use(self, pod: ProbePod) -> None:
         """Point the forwarder at `pod`, and wait until it is connected. Raises `AddressError` after a timeout."""
         api = access.endpoint(self._context)
         query = {"command": [PROGRAM, "relay"], "container": CONTAINER, "stdin": "true", "stdout": "true"}
@@ -142,7 +142,7 @@ class Relay:
             raise AddressError(f"the relay on {pod.node} can't be reached: {error}; check that `kubectl exec` works")
 
     def _delete_unused_pods(self) -> None:
-        for pod in [pod for pod in self._pods.clients if pod is not self._pod]:
+        for pod in [pod for pod in self._pods.pods if pod is not self._pod]:
             self._pods.delete(pod)
 
     def _look_after(self) -> None:

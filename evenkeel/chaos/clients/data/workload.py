@@ -24,6 +24,7 @@ from evenkeel.chaos.clients.data.system import (
     display_url,
 )
 from evenkeel.chaos.clients.functions.schedule import Schedule
+from evenkeel.chaos.history.calls import CallHistory
 from evenkeel.chaos.history.writes import DataWrites, RegisterOperation
 
 CALL_TIMEOUT_S = 6 * TIMEOUT_S  # a call may try several hosts before it sends its request
@@ -83,9 +84,21 @@ class DataWorkload:
             schedule.stop()
         self._store.__exit__(InterruptedError)
 
-    def history(self) -> DataWrites:
+    def history(self, start: float) -> CallHistory:
+        """Return the writes so far as calls."""
+        writers = [schedule.all_calls(start) for schedule in self._schedules[:WRITERS]]
+        return CallHistory(
+            calls=sorted((call for writer in writers for call in writer.calls), key=lambda call: call.start),
+            start=start,
+            end=min(writer.end for writer in writers),
+            in_flight=[began for writer in writers for began in writer.in_flight],
+            stalls=[stall for writer in writers for stall in writer.stalls],
+            problem="; ".join(writer.problem for writer in writers if writer.problem),
+        )
+
+    def writes(self) -> DataWrites:
         """Return what was written and read back so far."""
-        clients = [schedule.history(self._started) for schedule in self._schedules]
+        clients = [schedule.all_calls(self._started) for schedule in self._schedules]
         return DataWrites(
             address=self._address,
             advice=self._system.advice,

@@ -24,7 +24,7 @@ from msgspec.structs import replace
 from evenkeel.base.confidentiality import free_text
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import wait_until
-from evenkeel.chaos.clients.addresses.process import forwarder, measured
+from evenkeel.chaos.clients.addresses.process import forwarder
 from evenkeel.chaos.clients.backoff import Backoff
 from evenkeel.chaos.clients.functions import connections, private_output, settling
 from evenkeel.chaos.clients.functions.burst import Burst
@@ -93,7 +93,7 @@ class Journey:
 
     def history(self, start: float) -> CallHistory:
         """Return the calls so far, for a journey whose warm-up ended at `start`."""
-        history = measured(self.schedule.history(start))
+        history = self.schedule.history(start)
         return replace(history, problem=(self._pytest.failure() if self._pytest else "") or history.problem)
 
     def settle(self, until: float, patience_s: float = 30, since: float = -math.inf) -> Settlement:
@@ -199,11 +199,11 @@ def require_address(reference: str) -> None:
     started = clock.now()
     journey.start()
     try:
-        wait_until(lambda: bool(journey.schedule.history(started).calls), 2 * journey.schedule.timeout_s)
+        wait_until(lambda: bool(journey.schedule.all_calls(started).calls), 2 * journey.schedule.timeout_s)
     finally:
         journey.stop()
     if not forwarder.was_used_since(started):
-        errors = "".join(f" ({call.error})" for call in journey.schedule.history(started).calls if call.error)
+        errors = "".join(f" ({call.error})" for call in journey.schedule.all_calls(started).calls if call.error)
         advice = "read its URL from one of the environment variables under `addresses` in the policy"
         raise JourneyError(reference, f"it sent nothing to this cluster{errors}; {advice}")
 

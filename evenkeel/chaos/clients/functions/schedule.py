@@ -11,6 +11,7 @@ from functools import partial
 
 from evenkeel.base.confidentiality import free_text
 from evenkeel.base.timing import clock
+from evenkeel.chaos.clients.addresses.process import measured
 from evenkeel.chaos.clients.backoff import Backoff
 from evenkeel.chaos.clients.functions.caller import Attempt, Caller, UnusableResultError, is_unfinished
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call, CallHistory
@@ -84,7 +85,11 @@ class Schedule:
         self._finishing.set()
 
     def history(self, start: float) -> CallHistory:
-        """Return the calls so far, for a client whose warm-up ended at `start`."""
+        """Return the calls so far, without those that a slow or broken relay to a Service may have affected."""
+        return measured(self.all_calls(start))
+
+    def all_calls(self, start: float) -> CallHistory:
+        """Return every call so far."""
         with self._lock:
             end = min(self._end, clock.now())
             stalls = [*self._stalls, *self._stall_until(end)]

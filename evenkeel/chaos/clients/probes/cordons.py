@@ -17,8 +17,8 @@ from typing import Any
 import msgspec
 
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.probes import client, placements
-from evenkeel.chaos.clients.probes.client import Client
+from evenkeel.chaos.clients.probes import placements, probe_pod
+from evenkeel.chaos.clients.probes.probe_pod import ProbePod
 from evenkeel.chaos.context.application import DAEMON_SET
 from evenkeel.chaos.context.experiment_context import ExperimentContext, may_need_its_node
 from evenkeel.chaos.safety import safety_session
@@ -97,7 +97,7 @@ def _scheduler_response(
     if not (candidates := placements.candidates(context, ())):
         raise RestError("no pod of the application can be the model for a trial pod")
     run, namespace = f"cordon-{secrets.token_hex(3)}", candidates[0].namespace
-    trial = Client(context.rest, run, candidates[0], [])
+    trial = ProbePod(context.rest, run, candidates[0], [])
     manifest = trial.admitted_pod(lasts_s=0)
     manifest["spec"] |= {"nodeName": "", "tolerations": msgspec.to_builtins(pod.spec.tolerations), **placement}
     if with_resources:
@@ -106,7 +106,7 @@ def _scheduler_response(
             main | {"name": f"main-{index}", "resources": msgspec.to_builtins(container.resources)}
             for index, container in enumerate(pod.spec.running_containers)
         ]
-    with safety_session.for_cluster(context.cluster).holding(client.removals(context.cluster, run, [], namespace)):
+    with safety_session.for_cluster(context.cluster).holding(probe_pod.removals(context.cluster, run, [], namespace)):
         context.rest.post(resource_path("pods", namespace), manifest, timeout_s=admission.TIMEOUT_S)
         for _ in attempts(TIMEOUT_S, POLL_S):
             current = trial.read_pod()

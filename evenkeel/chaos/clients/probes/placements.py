@@ -88,6 +88,12 @@ def best(placements: Sequence[Placement], count: int) -> list[Placement]:
     return [next(placement for placement in placements if placement.name == node) for node in nodes]
 
 
+def spread(placements: Sequence[Placement], count: int) -> list[Placement]:
+    """Move `count` placements from across the list to its front, because similar nodes tend to be drained together."""
+    first = list(placements[:: max(1, len(placements) // count)][:count])
+    return [*first, *(placement for placement in placements if placement not in first)]
+
+
 def mesh_member(context: ExperimentContext) -> dict[str, Any] | None:
     """Return the manifest of an application pod that is in a service mesh, or None if there is none.
 

@@ -10,16 +10,16 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.clients.probes import network_policy, placements, routes
-from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.placements import Placement
 from evenkeel.chaos.clients.probes.pod_manifest import KeptOutError
+from evenkeel.chaos.clients.probes.probe_pod import ProbePod
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.probe_target import Target
 
 logger = logging.getLogger("evenkeel.experiments")
 
 
-def require_mesh_access(context: ExperimentContext, client: Client, problem: str) -> None:
+def require_mesh_access(context: ExperimentContext, client: ProbePod, problem: str) -> None:
     """Raise `KeptOutError` if a NetworkPolicy blocks a meshed probe pod from DNS or from Istio's control plane.
 
     The pod's proxy could then not become ready on any node, so trying other nodes is pointless. `problem` describes the
@@ -30,7 +30,7 @@ def require_mesh_access(context: ExperimentContext, client: Client, problem: str
         raise KeptOutError(f"the probe pod is {problem}. {network_advice(context, client.placement, client.targets)}")
 
 
-def check_network(context: ExperimentContext, client: Client) -> None:
+def check_network(context: ExperimentContext, client: ProbePod) -> None:
     """Warn if NetworkPolicies block some requests of a started pod.
 
     Raises:
@@ -63,7 +63,7 @@ def dry_run(context: ExperimentContext, profile: Profile) -> str:
     probes = (probe for defined in profile.probes.values() for probe in defined)
     needs_secret = any(not (probe.url or probe.service_proxy) for probe in probes)
     target = replace(routes.DNS_TARGET, from_profile=needs_secret)
-    Client(context.rest, "dry-run", candidates[0], [target]).admitted_pod(lasts_s=0)
+    ProbePod(context.rest, "dry-run", candidates[0], [target]).admitted_pod(lasts_s=0)
     advice = network_advice(context, candidates[0])
     return advice and f"If this cluster enforces it, {advice}"
 

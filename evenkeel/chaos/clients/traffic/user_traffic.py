@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from functools import partial
 from itertools import dropwhile, pairwise
+from math import inf
 from pathlib import Path
 
 from evenkeel.base.confidentiality import redact
@@ -13,7 +15,7 @@ from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
-from evenkeel.chaos.clients.traffic.locustfile import Locust, LocustfileError
+from evenkeel.chaos.clients.traffic.locustfile import Locust, LocustfileError, Shape
 from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call, CallHistory
 from evenkeel.chaos.history.locust_recording import (
@@ -34,26 +36,32 @@ CPU_HINT = "use fewer users, or give them a wait_time"
 
 
 class UserTraffic:
-    """A running locustfile. `limit_s` is the longest outage allowed for each request; None only observes them.
+    """The users of a locustfile. `limit_s` is the longest outage allowed for each request; None only observes them."""
 
-    Requests are grouped by their name in Locust. A name is *evaluated* unless the policy lists it under
-    `traffic.observe_only`.
-
-    Raises:
-        LocustfileError: There is no such file.
-    """
-
-    def __init__(self, traffic: Traffic, fallback_host: str, limit_s: float | None) -> None:
+    def __init__(
+        self, traffic: Traffic, fallback_host: str, limit_s: float | None = None, shape: Shape | None = None
+    ) -> None:
         self._traffic = traffic
         self.limit_s = limit_s
-        self._locust = Locust(traffic, fallback_host)
+        self._launch = partial(Locust, traffic, fallback_host, shape=shape)
+        self._process: Locust | None = None
         self._early_end = ""
-        self._stopped = False
+        self._stopped = inf
+
+    def start(self) -> None:
+        """Launch Locust. Raises `LocustfileError` if there is no such file."""
+        self._process = self._launch()
+
+    @property
+    def process(self) -> Locust:
+        """The process, once it is launched."""
+        assert self._process is not None
+        return self._process
 
     def wait_for_users(self) -> None:
         """Wait until all users run. Raises `LocustfileError` if they don't."""
         traffic = self._traffic
-        self._locust.wait_imported()
+        self.process.wait_imported()
         for _ in attempts(traffic.users / traffic.spawn_rate + START_TIMEOUT_S, POLL_S):
             recording = self._working_recording()
             users = recording.statuses[-1].users if recording.statuses else 0
@@ -70,7 +78,7 @@ class UserTraffic:
         """
         traffic = self._traffic
         self.wait_for_users()
-        started = self._locust.recording().until
+        started = self.process.recording().until
         for _ in attempts(MAX_SAMPLE_WAIT_S + traffic.timeout_s, POLL_S):
             recording = self._working_recording()
             counts = [len(requests) for requests in self._evaluated(recording).values()]
@@ -94,9 +102,9 @@ class UserTraffic:
 
     def _working_recording(self) -> LocustRecording:
         """Return the recording so far. Raises `LocustfileError` if Locust, a task or an `on_start` has failed."""
-        if exit_reason := self._locust.exit_reason:
+        if exit_reason := self.process.exit_reason:
             raise LocustfileError(self._traffic, exit_reason)
-        recording = self._locust.recording()
+        recording = self.process.recording()
         for request in recording.requests:
             if request.in_on_start and request.error and self._is_evaluated(name := redact.message(request.name)):
                 raise LocustfileError(self._traffic, f"{name} fails in on_start ({request.error})")
@@ -113,7 +121,7 @@ class UserTraffic:
 
     def evaluated_requests(self) -> dict[str, list[Request]]:
         """Return the requests so far by name, without those that are only observed."""
-        return self._evaluated(self._locust.recording())
+        return self._evaluated(self.process.recording())
 
     def history(self, start: float) -> CallHistory:
         """Return the requests so far, for running traffic whose warm-up ended at `start`.
@@ -121,20 +129,22 @@ class UserTraffic:
         The history also says when Locust itself stalled, and lists the problems because of which failures may have gone
         unnoticed. Locust's periodic status reports are ignored until all users have started.
         """
+        if self._process is None:
+            return CallHistory((), start, start)
         traffic = self._traffic
-        recording = self._locust.recording()
+        recording = self.process.recording()
         named = recording.by_name(traffic.timeout_s)
         calls = [
             Call(name, request.start, request.duration_s, request.error) for name in named for request in named[name]
         ]
         statuses = list(dropwhile(lambda status: status.users < traffic.users, recording.statuses))
-        problems = [self._locust.exit_reason or recording.error]
+        problems = [(self.process.exit_reason if self._stopped == inf else self._early_end) or recording.error]
         problems += recording.user_problems(statuses, traffic.users, max_blocked_s=traffic.timeout_s)
         if OTHER_NAMES in named and self._is_evaluated(OTHER_NAMES):
             problems.append(TOO_MANY_NAMES)
         if is_cpu_bound(statuses):
             problems.append(f"Locust uses a whole core: {CPU_HINT}")
-        if (silent_s := clock.now() - recording.until) > MAX_SAMPLE_WAIT_S:
+        if recording.statuses and (silent_s := min(self._stopped, clock.now()) - recording.until) > MAX_SAMPLE_WAIT_S:
             problems.append(f"Locust reported nothing in the last {silent_s:.0f} s")
         return CallHistory(
             sorted(calls, key=lambda call: call.start),
@@ -152,13 +162,13 @@ class UserTraffic:
         Raises:
             LocustfileError: Locust has ended.
         """
-        if exit_reason := self._locust.exit_reason:
+        if exit_reason := self.process.exit_reason:
             raise LocustfileError(self._traffic, exit_reason)
         timeout_s = self._traffic.timeout_s
         return max(
             (
                 (compute_outage(outages.split(requests, since, timeout_s)[1]).proven_s, name)
-                for name, requests in self._evaluated(self._locust.recording()).items()
+                for name, requests in self._evaluated(self.process.recording()).items()
             ),
             default=(0.0, ""),
         )
@@ -180,9 +190,9 @@ class UserTraffic:
         No request from before `recovered` may be in flight. Each name must have exceeded the limit, or have stopped
         failing and have had time for enough requests.
         """
-        if self._locust.exit_reason:
+        if self.process.exit_reason:
             return True
-        recording = self._locust.recording()
+        recording = self.process.recording()
         timeout_s = self._traffic.timeout_s
         if recording.awaits_response(recovered, timeout_s):
             return False
@@ -205,15 +215,15 @@ class UserTraffic:
 
     def stop(self) -> None:
         """End the traffic. A second call does nothing."""
-        if self._stopped:
+        if self._process is None or self._stopped < inf:
             return
-        self._stopped = True
+        self._stopped = clock.now()
         try:
-            age_s = clock.now() - self._locust.recording().until
+            age_s = clock.now() - self.process.recording().until
             silent = f"Locust reported nothing in the last {age_s:.0f} s" if age_s > MAX_STATUS_AGE_S else ""
-            self._early_end = self._locust.exit_reason or silent
+            self._early_end = self.process.exit_reason or silent
         finally:
-            self._locust.stop()
+            self.process.stop()
 
     def finish(self) -> LocustRun:
         """Stop the traffic, and return all that it has recorded."""
@@ -223,6 +233,6 @@ class UserTraffic:
             file=Path(traffic.locustfile).name,
             users=traffic.users,
             timeout_s=traffic.timeout_s,
-            recording=self._locust.recording().redacted(),
+            recording=self.process.recording().redacted(),
             early_end=self._early_end,
         )

@@ -15,10 +15,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.outages import Interval, last_healthy_interval
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes import network_policy
-from evenkeel.chaos.clients.probes.client import Client
-from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
-from evenkeel.chaos.history.fault_times import WallClock
+from evenkeel.chaos.clients.probes.probe_pod import ProbePod
 from evenkeel.chaos.history.sample import (
     ERRORS,
     RATE_ADVICE,
@@ -41,11 +38,10 @@ class NoBaselineError(Exception):
 
 @dataclass(frozen=True)
 class Baseline:
-    """Finds the baseline in the samples of `prober` and of the probe pods that the function `clients` returns."""
+    """Finds the baseline in the samples of `prober` and of the probe pods."""
 
-    clock: WallClock
     prober: Prober | None
-    clients: Callable[[], Sequence[Client]]
+    pods: Callable[[], Sequence[ProbePod]]
     max_age_s: float  # the newest sample of each target may be at most this old
 
     def wait(self, length_s: float, timeout_s: float) -> float:
@@ -75,7 +71,7 @@ class Baseline:
         outside = [] if self.prober is None else [self.prober.recording()]
         intervals = [
             last_healthy_interval(recording.samples[target.name], target.interval_s)
-            for recording in (*outside, *(client.recording() for client in self.clients()))
+            for recording in (*outside, *(pod.recording() for pod in self.pods()))
             for target in recording.targets
         ]
         steady_intervals = [interval for interval in intervals if interval is not None]
@@ -89,44 +85,21 @@ class Baseline:
         """Describe which probes failed, with advice if a NetworkPolicy may be the cause."""
         details = [] if self.prober is None else _failing(self.prober.recording())
         advice = ""
-        for client in self.clients():
-            recording = client.recording()
-            if failures := ", ".join(_failing(recording)) or client.log_problem:
-                details.append(f"from inside, on {client.node}: {failures}")
-            advice = advice or _network_advice(client)
+        for pod in self.pods():
+            recording = pod.recording()
+            if failures := ", ".join(_failing(recording)) or pod.log_problem:
+                details.append(f"from inside, on {pod.node}: {failures}")
+            advice = advice or _network_advice(pod)
         return f"({'; '.join(details) or 'no probe was sent'}){advice}"
 
 
-def establish(run: ExperimentRun, measurement: Measurement) -> None:
-    """Wait until no probe has failed for the experiment's `baseline_s` seconds. Raises `NoBaselineError`."""
-    measurement.steady_since = _of(run, measurement).wait(run.experiment.baseline_s, TIMEOUT_S)
-
-
-def reestablish_if_broken(run: ExperimentRun, measurement: Measurement) -> None:
-    """Wait for a new baseline if a probe has failed since the first one. Raises `NoBaselineError`.
-
-    The experiment's own preparation can make probes fail.
-    """
-    interval = _of(run, measurement).current()
-    if measurement.active_prober.ended_early or interval is None or interval.start > measurement.steady_since:
-        establish(run, measurement)
-
-
-def _of(run: ExperimentRun, measurement: Measurement) -> Baseline:
-    """Return the `Baseline` for the prober and the probe pods of a measurement."""
-    probes = (*measurement.profile_probes.inside, *measurement.profile_probes.outside, *measurement.pages.targets)
-    # A probe is recorded when it ends, so the newest of a slow target is as old as its response time.
-    max_age_s = max([MAX_SAMPLE_AGE_S, *(probe.timeout_s for probe in probes)])
-    return Baseline(run.clock, measurement.active_prober, lambda: measurement.clients, max_age_s)
-
-
-def _network_advice(client: Client) -> str:
+def _network_advice(pod: ProbePod) -> str:
     """Return a sentence about NetworkPolicies if they may block this probe pod, or else an empty string."""
-    namespace = client.placement.namespace
+    namespace = pod.placement.namespace
     with suppress(RestError):
-        if client.blocked_servers(obstacles := client.obstacles()):
+        if pod.blocked_servers(obstacles := pod.obstacles()):
             return f". {network_policy.advice(obstacles, namespace)}"
-    is_unreachable = any(map(_never_responded, client.recording().samples.values()))
+    is_unreachable = any(map(_never_responded, pod.recording().samples.values()))
     return f". {network_policy.general_advice(namespace)}" if is_unreachable else ""
 
 

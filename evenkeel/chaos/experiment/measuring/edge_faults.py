@@ -13,8 +13,8 @@ from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
 from evenkeel.chaos.faults.network import edge_filters, edge_resolution
+from evenkeel.chaos.history.history import EdgeEvents
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.kube.clusters.nodes.pod_filter import Connection, PodState
 
@@ -24,10 +24,8 @@ POLL_S = 0.2
 States = Mapping[str, PodState]
 
 
-def finish(run: ExperimentRun, measurement: Measurement) -> None:
-    """Record what the packet filters did. If they dropped all packets, also reset the edges' connections.
-
-    This does nothing for other kinds of faults.
+def finish(run: ExperimentRun) -> EdgeEvents | None:
+    """Return what the packet filters did. If they dropped all packets, also reset the edges' connections.
 
     Raises:
         ClusterError: The API server or a node did not respond.
@@ -35,10 +33,10 @@ def finish(run: ExperimentRun, measurement: Measurement) -> None:
     """
     victim = run.victim
     if not victim.edges or run.cut_short or run.times.proven == NEVER:
-        return
+        return None
     guard = run.active_session.guard
     before = after = edge_filters.read_states(run.context, victim)
-    measurement.connections_reset = clock.now()
+    reset = clock.now()
     if victim.edges[0].impairment is Impairment.BLOCK:
         progress.report("resetting the connections")
         edge_filters.reset_connections(run.context.with_guard(guard.check, run.monitor.change), victim)
@@ -47,20 +45,21 @@ def finish(run: ExperimentRun, measurement: Measurement) -> None:
             guard.check()
             run.monitor.check()
         after = edge_filters.read_states(run.context, victim)
-    measurement.edge_observations = [_observe(run, number, before, after) for number in range(len(victim.edges))]
+    observations = [_observe(run, number, before, after) for number in range(len(victim.edges))]
+    return EdgeEvents(edges=victim.edges, observations=observations, connections_reset=reset)
 
 
-def await_reconnections(run: ExperimentRun, measurement: Measurement) -> None:
+def await_reconnections(run: ExperimentRun, events: EdgeEvents) -> None:
     """Wait until each caller is seen to use its dependency again, and record which pods restarted or were replaced.
 
-    The results are stored in `measurement.edge_observations`. A caller has reconnected once it has a socket to the
+    This updates `events`. A caller has reconnected once it has a socket to the
     dependency that it did not have before the rollback. Its probes can't show that, because those of a caller with a
     fallback succeed even if it never connects again.
 
     Raises:
         ClusterError: The API server or a node did not respond.
     """
-    observed = list(zip(run.victim.edges, measurement.edge_observations, strict=False))
+    observed = list(zip(events.edges, events.observations, strict=True))
     became_healthy = run.times.healthy < NEVER
     for _ in attempts(RECONNECT_TIMEOUT_S if became_healthy else 0, POLL_S):
         waiting = [

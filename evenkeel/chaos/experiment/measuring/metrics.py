@@ -12,6 +12,7 @@ from promql_parser import VectorSelector
 from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, metric_name, parse_expression
 from evenkeel.base import progress
 from evenkeel.base.confidentiality import redact
+from evenkeel.base.crash import reporting_crashes
 from evenkeel.base.profile import ErrorRatio
 from evenkeel.base.timing import clock
 from evenkeel.chaos.checks.corroboration import errors, recovered, reliability
@@ -44,6 +45,13 @@ MIN_SCRAPES = 4  # a ratio is computed over at least this many scrapes
 
 class UnusableMetricsError(PrometheusError):
     """Prometheus responds, but its data can't be attributed to this experiment."""
+
+
+def verify_recovery(run: ExperimentRun, *, next_fault: float = NEVER, max_wait_s: float = MAX_SCRAPE_WAIT_S) -> None:
+    """Set `run.metrics` after a fault, unless they were read before or the run was interrupted."""
+    if run.times.injected < NEVER and run.metrics is None and not run.interrupted:
+        with reporting_crashes():
+            run.metrics = read(run, probed_until=run.requests_ended, next_fault=next_fault, max_wait_s=max_wait_s)
 
 
 def read(

@@ -2,49 +2,45 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
 
 from evenkeel.base import progress
 from evenkeel.chaos.clients.addresses import relay
+from evenkeel.chaos.clients.client import running
 from evenkeel.chaos.clients.traffic import locustfile, objectives
+from evenkeel.chaos.clients.traffic.objectives import Objectives
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.history.metrics import Reading
 from evenkeel.model.impact.outage_limit import OutageLimit
 
 
-def start(run: ExperimentRun, measurement: Measurement, limit: Callable[[], OutageLimit]) -> None:
-    """Start the traffic, and wait until it works and the objectives are met.
-
-    `limit` returns the longest outage of a request. It is called only if there is a locustfile.
-
-    Raises:
-        LocustfileError: The traffic does not work.
-        ObjectiveError: An objective is not met, or can't be evaluated.
-    """
-    if traffic := locustfile.configured(run.settings, run.profile):
-        limit_s = limit().seconds
-        relay.connect_policy(run.settings)
-        progress.report(f"starting {traffic.users} users of {traffic.locustfile}")
-        measurement.traffic = UserTraffic(traffic, locustfile.default_host(run.settings), limit_s)
-        measurement.traffic.wait_for_baseline()
-    start_objectives(run, measurement)
+@contextmanager
+def users(run: ExperimentRun, limit: Callable[[], OutageLimit]) -> Iterator[UserTraffic | None]:
+    """Run the locustfile, if there is one, once its requests work. Raises `LocustfileError`."""
+    if not (traffic := locustfile.configured(run.settings, run.profile)):
+        yield None
+        return
+    limit_s = limit().seconds
+    relay.connect_policy(run.settings)
+    progress.report(f"starting {traffic.users} users of {traffic.locustfile}")
+    with running(UserTraffic(traffic, locustfile.default_host(run.settings), limit_s)) as client:
+        client.wait_for_baseline()
+        yield client
 
 
-def start_objectives(run: ExperimentRun, measurement: Measurement) -> None:
-    """Wait until the objectives are met. Raises `ObjectiveError` if one is not, or can't be evaluated."""
-    measurement.objectives = objectives.configured(run.settings, run.profile, run.context.cluster)
-    if measurement.objectives is not None:
-        measurement.objectives.wait_for_baseline()
+def await_objectives(run: ExperimentRun) -> Objectives | None:
+    """Return the policy's objectives once they are met. Raises `ObjectiveError`."""
+    configured = objectives.configured(run.settings, run.profile, run.context.cluster)
+    if configured is not None:
+        configured.wait_for_baseline()
+    return configured
 
 
-def finish(measurement: Measurement, start: float, end: float) -> None:
-    """Wait until the user's traffic has a conclusive result, and then read the objectives for `start` to `end`.
-
-    The traffic keeps running meanwhile, because the objectives' metrics may depend on it.
-    """
-    if measurement.traffic is not None:
-        measurement.traffic.wait_until_conclusive(start)
-    if measurement.objectives is not None:
-        progress.report("evaluating the objectives after the next scrape")
-        measurement.objective_readings = measurement.objectives.read(start, end)
+def read_objectives(configured: Objectives | None, start: float, end: float) -> Mapping[str, Reading]:
+    """Return the readings by query. Any traffic on which their metrics depend must still run."""
+    if configured is None:
+        return {}
+    progress.report("evaluating the objectives after the next scrape")
+    return configured.read(start, end)

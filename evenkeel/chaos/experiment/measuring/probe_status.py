@@ -1,10 +1,9 @@
-"""Tells a running block whether the requests of its clients fail or have recovered."""
+"""Tells whether the requests of running clients fail or have recovered."""
 
 from __future__ import annotations
 
 import logging
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from itertools import pairwise
 
 from evenkeel.base.result.model import EPISODE_GAP_S
@@ -12,9 +11,8 @@ from evenkeel.base.timing import clock
 from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.checks.ongoing_outages import LimitedCalls
 from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD
-from evenkeel.chaos.experiment.measuring import clients
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
-from evenkeel.chaos.experiment.steps.recovery import Clients
+from evenkeel.chaos.clients.probes.probe_pod import MAX_LAG_S, ProbePod
+from evenkeel.chaos.experiment.measuring.clients import Clients
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.probe_target import OBSERVED_ONLY_KINDS
 from evenkeel.chaos.history.sample import ProbeRecording, Sample, SamplesError, conclusive
@@ -22,105 +20,113 @@ from evenkeel.chaos.history.sample import ProbeRecording, Sample, SamplesError, 
 logger = logging.getLogger("evenkeel.experiments")
 
 
-@dataclass(frozen=True)
-class ProbeStatus(Clients):
-    """The state of the prober, the probe pods and the user's traffic."""
+def have_recovered(clients: Clients) -> bool:
+    """Return whether all probes succeed steadily, except those that the fault stops by design."""
+    # A probe pod that stops reporting during an outage has not seen the outage end.
+    return not last_failures(_recordings(clients, or_stale=True), clients.run.fault.disruption.stopped_probes)
 
-    measurement: Measurement
 
-    def have_ended(self) -> bool:
-        return bool(self.measurement.active_prober.ended_early)
+def recovery_condition(clients: Clients) -> Callable[[], bool | None]:
+    """Return the condition until which a fault stays in place, for `Block.wait_for_recovery`."""
+    run, recovered = clients.run, NEVER
 
-    def have_recovered(self) -> bool:
-        # Use old recordings too. A probe pod that stops reporting during an outage has not seen the outage end.
-        inside = clients.latest_recordings(self.run, self.measurement)
-        return not self._unsteady(inside, without=self.run.fault.disruption.stopped_probes)
+    def holds() -> bool | None:
+        nonlocal recovered
+        run.cut_short |= bool(clients.prober.ended_early)
+        if run.cut_short or not have_recovered(clients):
+            recovered = NEVER
+            return False
+        recovered = min(recovered, clock.now())
+        # The user's own traffic may still fail, and the rollback would cut that outage short.
+        return not clients.traffic or clients.traffic.is_conclusive(run.times.injected, recovered) or None
 
-    def are_conclusive(self, recovered: float) -> bool:
-        traffic = self.measurement.traffic
-        return traffic is None or traffic.is_conclusive(self.run.times.injected, recovered)
+    return holds
 
-    def unsteady(self) -> Mapping[str, float]:
-        return self._unsteady(clients.current_recordings(self.run, self.measurement))
 
-    def last_api_failure(self) -> float:
-        """Return the monotonic time of the last failed probe of the API, or negative infinity if none has failed."""
-        return max(
-            (
-                sample.scheduled
-                for recording in self._recordings()
-                for target in recording.targets
-                if target.kind.startswith("api-")
-                for sample in recording.samples[target.name]
-                if sample.outcome.conclusive and not sample.ok
-            ),
-            default=-NEVER,
+def unsteady(clients: Clients) -> Mapping[str, float]:
+    """Return the probes that don't succeed steadily, with the time of their last failure."""
+    return last_failures(_recordings(clients, or_stale=False))
+
+
+def last_api_failure(clients: Clients) -> float:
+    """Return the time of the last failed probe of the API, or negative infinity."""
+    probed = (
+        recording.samples[target.name]
+        for recording in _outside(clients)
+        for target in recording.targets
+        if target.kind.startswith("api-")
+    )
+    return max((sample.scheduled for each in probed for sample in conclusive(each) if not sample.ok), default=-NEVER)
+
+
+def outage_over(clients: Clients, limit_s: float) -> str:
+    """Describe an outage of more than `limit_s` seconds. Raises `NoProbesError` if it can't be measured."""
+    run, prober = clients.run, clients.prober
+    if prober.ended_early:
+        raise ongoing_outages.NoProbesError(
+            f"the process that sends the probe requests exited early ({prober.ended_early}); "
+            "the outage cannot be measured"
         )
-
-    def outage_over(self, limit_s: float) -> str:
-        """Describe an outage of more than `limit_s` seconds, or return an empty string.
-
-        This looks at the locustfile's requests, the prober, and the probe pods on nodes that the fault does not affect.
-
-        Raises:
-            NoProbesError: It can't be measured.
-        """
-        run, measurement = self.run, self.measurement
-        prober = measurement.active_prober
-        if prober.ended_early:
-            raise ongoing_outages.NoProbesError(
-                f"the process that sends the probe requests exited early ({prober.ended_early}); "
-                "the outage cannot be measured"
-            )
-        if measurement.traffic is not None and run.times.injected < NEVER:
-            outage_s, request = measurement.traffic.longest_outage(run.times.injected)
-            if outage_s > limit_s:
-                return f"{request} has been out for {outage_s:.1f} s"
-        hit_nodes = clients.affected_nodes(run.fault, run.victim)
-        now = clock.now()
-        inside = [client.recording() for client in measurement.clients if client.node not in hit_nodes]
-        return ongoing_outages.exceeded(
-            [prober.recording(), *inside],
-            limit_s,
-            since=measurement.steady_since,
-            now=now,
-            ignored=OBSERVED_ONLY_KINDS,
-            needs_app=not measurement.has_other_clients,
+    if clients.traffic is not None and run.times.injected < NEVER:
+        outage_s, request = clients.traffic.longest_outage(run.times.injected)
+        if outage_s > limit_s:
+            return f"{request} has been out for {outage_s:.1f} s"
+    now = clock.now()
+    recordings = [prober.recording(), *(pod.recording() for pod in _spared_pods(clients))]
+    kinds = {target.kind for recording in recordings for target in recording.targets}
+    description = ongoing_outages.exceeded(
+        recordings, limit_s, since=clients.steady_since, now=now, ignored=OBSERVED_ONLY_KINDS
+    )
+    if not description and clients.plan.applications and "app" not in kinds:
+        raise ongoing_outages.NoProbesError(
+            "the application is not probed; give --app-url, "
+            "or grant the permissions for the in-cluster prober (`evenkeel cluster role --fault api`)"
         )
+    return description
 
-    def limited_calls(self) -> Iterator[LimitedCalls]:
-        """Yield the calls of each probe and of each request of the locustfile, with their limits."""
-        run, measurement = self.run, self.measurement
-        limits = measurement.limits(run)
-        recordings = [*self._recordings(), *clients.latest_recordings(run, measurement)]
-        for name, target in {target.name: target for recording in recordings for target in recording.targets}.items():
-            calls = [sample for recording in recordings for sample in conclusive(recording.samples.get(name, ()))]
-            services = [target.service] if target.service else measurement.service_names.get(target.application, ())
-            yield LimitedCalls(name, calls, limits.of_probe(run.profile, target).seconds, services, target.interval_s)
-        if measurement.traffic is not None:
-            for name, requests in measurement.traffic.evaluated_requests().items():
-                yield LimitedCalls(name, requests, measurement.traffic.limit_s)
 
-    def _recordings(self) -> list[ProbeRecording]:
-        """Return the prober's recording so far, or nothing if the prober has ended or its file can't be read."""
-        if self.have_ended():
-            return []
-        try:
-            return [self.measurement.active_prober.recording()]
-        except (OSError, SamplesError) as error:  # the verdict reports this error later
-            logger.debug("not measured: %s", error)
-            return []
+def limited_calls(clients: Clients) -> Iterator[LimitedCalls]:
+    """Yield the calls of each probe and of each request of the locustfile, with their limits."""
+    limits, recordings = clients.plan.limits, _recordings(clients, or_stale=True)
+    for name, target in {target.name: target for recording in recordings for target in recording.targets}.items():
+        calls = [sample for recording in recordings for sample in conclusive(recording.samples.get(name, ()))]
+        services = [target.service] if target.service else limits.services.get(target.application, ())
+        yield LimitedCalls(
+            name, calls, limits.of_probe(clients.run.profile, target).seconds, services, target.interval_s
+        )
+    if clients.traffic is not None:
+        for name, requests in clients.traffic.evaluated_requests().items():
+            yield LimitedCalls(name, requests, clients.traffic.limit_s)
 
-    def _unsteady(self, inside: Sequence[ProbeRecording], without: Collection[str] = ()) -> dict[str, float]:
-        """Return the last failure of each target that has not recovered, except those of the kinds in `without`."""
-        failures: dict[str, float] = {}
-        for recording in (*self._recordings(), *inside):
-            for target in recording.targets:
-                samples = conclusive(recording.samples[target.name])
-                if target.kind not in without and not _steady(samples):
-                    last = max(sample.start for sample in samples if not sample.ok)
-                    failures[target.name] = max(last, failures.get(target.name, last))
-        return failures
+
+def _spared_pods(clients: Clients) -> list[ProbePod]:
+    return [pod for pod in clients.probes.pods if pod.node not in clients.run.affected_nodes]
+
+
+def _recordings(clients: Clients, *, or_stale: bool) -> list[ProbeRecording]:
+    pods = _spared_pods(clients)
+    current = [pod for pod in pods if clock.now() - pod.last_line_at < MAX_LAG_S]
+    return [*_outside(clients), *(pod.recording() for pod in current or (pods if or_stale else ()))]
+
+
+def _outside(clients: Clients) -> list[ProbeRecording]:
+    try:
+        return [] if clients.prober.ended_early else [clients.prober.recording()]
+    except (OSError, SamplesError) as error:  # the verdict reports this error later
+        logger.debug("not measured: %s", error)
+        return []
+
+
+def last_failures(recordings: Sequence[ProbeRecording], without: Collection[str] = ()) -> dict[str, float]:
+    """Return the last failure of each target that has not recovered, except those of the kinds in `without`."""
+    failures: dict[str, float] = {}
+    for recording in recordings:
+        for target in recording.targets:
+            samples = conclusive(recording.samples[target.name])
+            if target.kind not in without and not _steady(samples):
+                last = max(sample.start for sample in samples if not sample.ok)
+                failures[target.name] = max(last, failures.get(target.name, last))
+    return failures
 
 
 def _steady(samples: Sequence[Sample]) -> bool:

@@ -3,58 +3,45 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import suppress
 
 from msgspec.structs import replace
 
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.chaos.clients.probes import routes, served
 from evenkeel.chaos.clients.probes.served import Sent
+from evenkeel.chaos.clients.probes.user_probes import ProfileProbes
 from evenkeel.chaos.clients.traffic import locustfile
-from evenkeel.chaos.context.aim import NamedNode, NamedZone
+from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring.measurement import Measurement
+from evenkeel.chaos.experiment.steps import selection
 from evenkeel.chaos.experiment.steps.preparation import NotStartedError
 from evenkeel.chaos.faults.observers import probe_targets
-from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.probe_target import Target
-from evenkeel.chaos.history.sample import SamplesError, conclusive
 from evenkeel.kube.clusters.cluster import ClusterError
 
 
-def hits_application(run: ExperimentRun, victim: Victim) -> bool:
-    """Return whether a fault on `victim` disrupts the application under test.
-
-    It does if the victim has Ready pods of the application (`replicas`) or is in its namespace. It also does if the
-    experiment's target is meant to test the application, even if it kills no pod, as when it stops the kubelet of the
-    application's node. That last rule does not apply to a node or zone that the test has named, which may have nothing
-    to do with the application.
-    """
-    is_place_named = isinstance(run.context.on, NamedNode | NamedZone)
-    is_aimed_at_application = run.experiment.target in run.fault.application_targets and not is_place_named
-    return is_aimed_at_application or bool(victim.replicas) or victim.namespace == run.context.app_namespace
+class UnmeasuredError(NotStartedError):
+    """Nothing would measure the application."""
 
 
-def require_requests(run: ExperimentRun, measurement: Measurement, planned: Sequence[Target]) -> None:
-    """Raise `NotStartedError` if the fault would hit an application to which none of the `planned` requests goes."""
+def require_requests(run: ExperimentRun, probes: ProfileProbes, planned: Sequence[Target]) -> None:
+    """Raise `UnmeasuredError` if the fault would hit an application to which none of the `planned` requests goes."""
     if all(target.application != run.context.app for target in planned):
-        _refuse(run, measurement, [])
+        _refuse(run, probes, [])
 
 
-def require_responses(run: ExperimentRun, measurement: Measurement) -> None:
-    """Raise `NotStartedError` if the responses of the target application so far could not show a fault's effect."""
-    if not run.context.applications:
-        return
+def require_responses(run: ExperimentRun, probes: ProfileProbes, sent: Sequence[Sent]) -> None:
+    """Raise `UnmeasuredError` if the responses of the target application so far could not show a fault's effect."""
     app = run.context.applications[0]
-    sent = _to(app, _sent(measurement))
+    sent = _to(app, sent)
     if not served.can_measure(sent, accepted=_judge(run, app, sent).accepted):
-        _refuse(run, measurement, sent)
+        _refuse(run, probes, sent)
 
 
-def _refuse(run: ExperimentRun, measurement: Measurement, sent: Sequence[Sent]) -> None:
-    """Raise `NotStartedError` if the fault hits the application and nothing else would measure it.
+def _refuse(run: ExperimentRun, probes: ProfileProbes, sent: Sequence[Sent]) -> None:
+    """Raise `UnmeasuredError` if the fault hits the application and nothing else would measure it.
 
     The application may also be measured by the user's traffic, writes or objectives, by probes of one of its callers,
     or by the fault's own probes.
@@ -63,45 +50,43 @@ def _refuse(run: ExperimentRun, measurement: Measurement, sent: Sequence[Sent]) 
     has_other_client = (
         run.settings.data_url or run.profile.objectives or locustfile.configured(run.settings, run.profile)
     )
-    if has_other_client or measurement.has_other_clients or not context.applications:
+    if has_other_client or not context.applications:
         return
     try:
-        if _is_measured_through_caller(run, measurement):
+        if _is_measured_through_caller(run, probes):
             return
         victim = run.fault.select(context, run.experiment.target)
         own_probes = probe_targets(run.fault.observers, context)
     except ClusterError:
         return  # the injection reports the error
-    if hits_application(run, victim) and all(target.application != context.app for target in own_probes):
-        measurement.is_refused = True
-        raise NotStartedError(
+    if selection.hits_application(run, victim) and all(target.application != context.app for target in own_probes):
+        raise UnmeasuredError(
             f"refused: nothing would measure {context.app} ({_judge(run, context.applications[0], sent).detail}); "
             "define a request to its Service under `probes` in the policy, or pass --app-url"
         )
 
 
-def _is_measured_through_caller(run: ExperimentRun, measurement: Measurement) -> bool:
+def _is_measured_through_caller(run: ExperimentRun, probes: ProfileProbes) -> bool:
     """Return whether the target has no Service, and the policy probes another application that `--app` names."""
-    context, probes = run.context, measurement.profile_probes
+    context = run.context
     has_caller = any(
         probe.functional and probe.application != context.app for probe in (*probes.inside, *probes.outside)
     )
     return has_caller and not routes.services_of(context.rest, context.applications[0])[0]
 
 
-def results(run: ExperimentRun, measurement: Measurement) -> list[tuple[Application, ServiceResult]]:
+def results(
+    run: ExperimentRun, sent: Sequence[Sent], traffic: UserTraffic | None
+) -> list[tuple[Application, ServiceResult]]:
     """Return each application with a result that says whether real requests to it were measured during the fault.
 
     Besides the probes, the requests of the locustfile and the writes of `--data` can test the first application. If the
-    fault was not proven, no application counts as tested. Only the untested ones are then returned, and only if probe
-    pods ran or the fault was refused for lack of a measurement.
+    fault was not proven, no application counts as tested. Only the untested ones are then returned.
     """
-    sent = _sent(measurement)
     services = [(app, _judge(run, app, _to(app, sent))) for app in run.context.applications]
     if run.times.proven == NEVER:
-        untested = [(app, service) for app, service in services if service.evidence is not Evidence.TESTED]
-        return untested if measurement.is_refused or measurement.clients else []
-    user_requests = _locust_requests(run, measurement)
+        return [(app, service) for app, service in services if service.evidence is not Evidence.TESTED]
+    user_requests = _locust_requests(run, traffic)
     speaks_http = any(target.protocol != "tcp" for target, _ in sent if target.application == run.context.app)
     # The writes of --data test the first application only if it is not an HTTP service.
     user_requests += ["the writes of --data"] if run.settings.data_url and not speaks_http else []
@@ -114,11 +99,11 @@ def results(run: ExperimentRun, measurement: Measurement) -> list[tuple[Applicat
     return services
 
 
-def _locust_requests(run: ExperimentRun, measurement: Measurement) -> list[str]:
+def _locust_requests(run: ExperimentRun, traffic: UserTraffic | None) -> list[str]:
     """Return the names of the requests that the locustfile sent between the injection and the rollback's end."""
-    if measurement.traffic is None:
+    if traffic is None:
         return []
-    calls = measurement.traffic.history(run.times.started).between(run.times.injected, run.times.rollback_finished)
+    calls = traffic.history(run.times.started).between(run.times.injected, run.times.rollback_finished)
     return sorted({call.name for call in calls})
 
 
@@ -133,15 +118,3 @@ def _to(app: Application, sent: Sequence[Sent]) -> list[Sent]:
     """Return the requests in `sent` that went to `app`; for a custom resource, only those to its named Service."""
     own = [request for request in sent if request.target.application == str(app)]
     return [request for request in own if not app.is_custom or request.target.service.endswith(app.service)]
-
-
-def _sent(measurement: Measurement) -> list[Sent]:
-    """Return every request of the prober and the probe pods with its samples, and the rejected `GET /` requests."""
-    recordings = [client.recording() for client in measurement.clients]
-    with suppress(OSError, SamplesError):  # the verdict reports these
-        recordings += [measurement.prober.recording()] if measurement.prober else []
-    return measurement.pages.rejected + [
-        Sent(target, conclusive(recording.samples[target.name]))
-        for recording in recordings
-        for target in recording.targets
-    ]

@@ -60,18 +60,25 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
         return outside or radius.irreversible
     # A named node or zone need not run the application, because it may run a dependency. The test or the plan then
     # judges the result itself.
-    may_miss = isinstance(context.on, NamedNode | NamedZone) and not run.settings.must_survive
-    if run.experiment.target in fault.application_targets and not may_miss and not selection.is_hit(context, victim):
-        if victim is run.victim:  # it was accepted earlier, and is being checked again
-            return [Refusal(str(victim), f"no longer serves {context.app}", "prepare the fault after that change")]
-        advice = "the fault would not test it; spread its pods, or name another application with --app"
-        return [Refusal(str(victim), f"has no Ready pod of {context.app}", advice)]
+    if not isinstance(context.on, NamedNode | NamedZone) and (missed := misses(run, victim)):
+        return missed
     if fault.id in permitted.beyond:
         return []
     refused = fault.disruption.refusals(context, victim)
     if not fault.disruption.total_loss:  # a total loss has its own, stricter permission
         refused += consent.refusals(radius, run.settings, run.profile, disposable=context.cluster.disposable)
     return refused
+
+
+def misses(run: ExperimentRun, victim: Victim) -> list[Refusal]:
+    """Return a refusal if the fault is meant to test the application, and would hit none of its Ready pods."""
+    context = run.context
+    if run.experiment.target not in run.fault.application_targets or selection.is_hit(context, victim):
+        return []
+    if victim is run.victim:  # it was accepted earlier, and is being checked again
+        return [Refusal(str(victim), f"no longer serves {context.app}", "prepare the fault after that change")]
+    advice = "the fault would not test it; spread its pods, or name another application with --app"
+    return [Refusal(str(victim), f"has no Ready pod of {context.app}", advice)]
 
 
 def prepare(run: ExperimentRun) -> None:

@@ -204,7 +204,9 @@ def _influence(run: ExperimentRun, change: OutsideChange) -> Influence:
     # The change may be expected. A test's own `kubectl` can't be told apart from a colleague's, and an autoscaler or an
     # operator may be taking part in the recovery.
     may_be_expected = (
-        run.has_test_code or change.is_operated or (change.is_autoscaling and change.scaling is Scaling.UP)
+        change.before > run.changes_expected_from
+        or change.is_operated
+        or (change.is_autoscaling and change.scaling is Scaling.UP)
     )
     targets = [*(run.injection.hit or ()), *(str(edge.caller) for edge in run.context.edges)]
     return Influence.INVALIDATES if change.subject in targets and not may_be_expected else Influence.DISTURBS

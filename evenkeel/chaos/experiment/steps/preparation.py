@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from evenkeel.base.profile import Profile, ProfileError
 from evenkeel.base.result.model import NEEDS_CLUSTER
 from evenkeel.base.timing.waiting import attempts
-from evenkeel.chaos.clients.probes import client
+from evenkeel.chaos.clients.probes import probe_pod
 from evenkeel.chaos.context.aim import NamedNode, NamedWorkloads, NamedZone
 from evenkeel.chaos.context.application import (
     CONTROLLER_REVISION_KINDS,
@@ -60,7 +60,7 @@ APPLICATION_PERMISSIONS = (
 )
 """The permissions needed in each application's namespace, in addition to reading the application itself."""
 
-CLIENT_PERMISSIONS = (*allow("get list", "services", "", APP_NAMESPACE), *client.PERMISSIONS)
+CLIENT_PERMISSIONS = (*allow("get list", "services", "", APP_NAMESPACE), *probe_pod.PERMISSIONS)
 """The permissions needed to run probe pods inside the cluster."""
 
 NODE_POD_PERMISSIONS = (

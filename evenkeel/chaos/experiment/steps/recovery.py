@@ -1,14 +1,10 @@
-"""The steps after the injection: observe the fault, roll it back, and wait until the cluster is healthy.
-
-A time is `NEVER`, which is infinity, until its event happens.
-"""
+"""The steps after the injection: observe the fault, roll it back, and wait until the cluster is healthy."""
 
 from __future__ import annotations
 
 import logging
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
 
 from evenkeel.base import progress
 from evenkeel.base.result.model import EPISODE_GAP_S
@@ -49,93 +45,41 @@ class RollbackFailedError(RollbackError):
     """The fault is still in place. The message says why, and what to do."""
 
 
-@dataclass(frozen=True)
-class Clients:
-    """The questions that a waiting block asks about its clients.
+def observe(run: ExperimentRun, until: Callable[[], bool | None], meanwhile: Callable[[], None]) -> None:
+    """Leave the fault in place until the cluster has recovered and `until` holds, and then set `run.recovered`.
 
-    This base class gives the answers for a block without clients. `ProbeStatus` gives them for Evenkeel's probes.
-    """
-
-    run: ExperimentRun
-
-    def have_ended(self) -> bool:
-        """Return whether the clients have stopped, so that they could no longer observe a recovery."""
-        return False
-
-    def have_recovered(self) -> bool:
-        """Return whether all requests succeed, except those that the fault stops by design."""
-        return True
-
-    def are_conclusive(self, recovered: float) -> bool:
-        """Return whether waiting longer could no longer change the verdict on the user's own traffic.
-
-        `recovered` is the monotonic time at which the cluster and the probes had recovered.
-        """
-        return True
-
-    def unsteady(self) -> Mapping[str, float]:
-        """Return the requests that don't succeed steadily yet, with the monotonic time of their last failure."""
-        return {}
-
-    def last_api_failure(self) -> float:
-        """Return the latest monotonic time at which the API may have failed, or negative infinity."""
-        return self.run.times.rollback_finished if self.run.tests_control_plane else -NEVER
-
-
-def observe(run: ExperimentRun, clients: Clients, meanwhile: Callable[[], None] | None = None) -> None:
-    """Leave the fault in place until everything that can recover has recovered, or the observation times out.
-
-    This sets `run.recovered` once the cluster and the probes (`clients`) have both recovered. The cluster counts as
-    recovered when the fault's observers say so, but not before the minimum time in `observe_s`. Until then, `meanwhile`
-    is called at each poll.
-
-    The time limits count from the end of the injection, whose duration depends on the method of node access. The
-    observation ends early if the prober ends, if access to the API is lost, or if probes keep failing for
-    `respond_within_s` after the cluster has recovered.
+    `meanwhile` is called at each poll until the cluster has recovered. After that, `until` may be false for the
+    experiment's `respond_within_s`, and None if it can't tell yet. The time limits count from the end of the injection,
+    whose duration depends on the method of node access.
 
     Raises:
         GuardError: The watchdog is gone.
     """
     min_s, max_s = run.experiment.observe_s
     progress.report(f"observing the recovery, for up to {max_s:.0f} s")
-    # `NEVER` is infinity, so `min` keeps the time at which each recovery began. A relapse resets it.
-    probes_recovered_at = NEVER  # on the monotonic clock
     cluster_recovered_after_s = NEVER
     elapsed = -NEVER  # so that there is at least one poll
     while elapsed < max_s and not run.is_invalidated:
-        # `skipped_s` is the waiting time that was saved by evicting a failed node's pods early.
         elapsed = clock.now() - run.times.injection_finished + run.times.skipped_s
         run.active_session.guard.check()
         run.monitor.check()
-        if clients.have_ended() or access.is_lost(run.context):
+        if run.cut_short or access.is_lost(run.context):
             run.cut_short = True  # a recovery could no longer be observed
             break
         is_cluster_recovered = elapsed >= min_s and has_recovered(run.fault.observers, run.observed)
         cluster_recovered_after_s = min(cluster_recovered_after_s, elapsed) if is_cluster_recovered else NEVER
-        are_probes_recovered = is_cluster_recovered and clients.have_recovered()
-        probes_recovered_at = min(probes_recovered_at, clock.now()) if are_probes_recovered else NEVER
-        if are_probes_recovered:
-            # The user's own traffic may still fail although the probes succeed. Keep the fault in place until that is
-            # decided, because the rollback would cut such an outage short.
-            if clients.are_conclusive(probes_recovered_at):
-                run.recovered = True
-                break
-        elif elapsed > _recovery_deadline_s(run.experiment, cluster_recovered_after_s):
+        if is_recovered := is_cluster_recovered and until():
+            run.recovered = True
             break
-        elif meanwhile is not None and not is_cluster_recovered:
+        if is_recovered is not None and elapsed > _recovery_deadline_s(run.experiment, cluster_recovered_after_s):
+            break
+        if not is_cluster_recovered:
             meanwhile()
         clock.sleep(POLL_S)
     refresh_evidence(run)
 
 
 def _recovery_deadline_s(experiment: Experiment, cluster_recovered_s: float) -> float:
-    """Return the time at which the observation gives up on probes that still fail.
-
-    The result and `cluster_recovered_s` are in seconds since the end of the injection.
-
-    The probes get `respond_within_s` after the cluster's recovery, or unlimited time if that is not set. The
-    observation does not give up before `watch_outage_s`.
-    """
     return max(experiment.watch_outage_s, cluster_recovered_s + (experiment.respond_within_s or NEVER))
 
 
@@ -199,15 +143,18 @@ def roll_back(run: ExperimentRun) -> None:
     run.times.rollback_finished = clock.now()
 
 
-def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
-    """Wait until the cluster has stayed healthy and the pod status in the API is current again.
+def wait_healthy(
+    run: ExperimentRun,
+    unsteady: Callable[[], Mapping[str, float]] = dict,
+    api_failed: Callable[[], float] | None = None,
+) -> str:
+    """Wait until the cluster has stayed healthy, and return what still fails after a timeout.
 
-    The recovery is confirmed when the cluster has had no problem for `settle_s`, the requests of `clients` succeed
-    steadily, and the kubelets have had `reports_s` since the last API failure to report their pods.
-
-    Return a description of the remaining problems after a timeout, and otherwise an empty string. The timeout applies
-    only to the recovery itself. The time that it takes to confirm the recovery comes on top.
+    `unsteady` returns anything else that must recover, with the time of its last failure. The kubelets get `reports_s`
+    to report their pods after the time that `api_failed` returns; by default, a fault on the control plane may have
+    kept the API down until its rollback. The time that it takes to confirm the recovery does not count against it.
     """
+    api_failed = api_failed or (lambda: run.times.rollback_finished if run.tests_control_plane else -NEVER)
     experiment = run.experiment
     timeout_s = experiment.healthy_within_s
     if run.injection.is_rollback_incomplete:
@@ -217,7 +164,7 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
     if not timeout_s:
         return "nobody waited for a healthy cluster, because healthy_within_s is 0"
     progress.report(f"waiting for a healthy cluster, for up to {timeout_s:.0f} s")
-    healthy_since = NEVER  # infinity for as long as the cluster has a problem
+    healthy_since, run.times.healthy = run.times.healthy, NEVER
     started = clock.now()
     for _ in attempts(NEVER, HEALTH_POLL_S):
         if run.is_ending_early:
@@ -230,32 +177,28 @@ def wait_healthy(run: ExperimentRun, clients: Clients) -> str:
         if access.is_lost(run.context):
             return ""  # the verdict reports the lost access
         healthy_since = NEVER if problems else min(healthy_since, clock.now())
-        settled = clock.now() - healthy_since >= experiment.settle_s and not clients.unsteady()
-        if settled and clock.now() - clients.last_api_failure() >= experiment.reports_s:
+        settled = clock.now() - healthy_since >= experiment.settle_s and not unsteady()
+        if settled and clock.now() - api_failed() >= experiment.reports_s:
             run.times.healthy = healthy_since
-            run.checks += run.injection.victim_nodes.checks()
+            run.checks += [check for check in run.injection.victim_nodes.checks() if check not in run.checks]
             _await_shutdowns(run)
             _await_budgets(run)
             return ""
         # Once the cluster is healthy, the requests have at most `respond_within_s` to recover too.
         deadline = min(started + timeout_s, healthy_since + (experiment.respond_within_s or NEVER))
         if clock.now() > deadline:
-            problems = problems or _late_clients(run, clients, deadline)
+            problems = problems or _late(unsteady(), api_failed(), deadline)
             if problems:
                 break
     return f"timed out after {deadline - started:.0f} s waiting for a healthy cluster: {'; '.join(problems)}"
 
 
-def _late_clients(run: ExperimentRun, clients: Clients, deadline: float) -> list[str]:
-    """Describe the requests that have not recovered by the monotonic time `deadline`.
-
-    A request is late if it failed after the deadline, or if it still does not succeed steadily although it has had
-    enough time since the deadline to show that.
-    """
+def _late(unsteady: Mapping[str, float], api_failed: float, deadline: float) -> list[str]:
+    """Describe what has failed after the `deadline`, or has had enough time since then to become steady."""
     is_overdue = clock.now() > deadline + EPISODE_GAP_S + HEALTH_POLL_S
-    if late := [name for name, failed in clients.unsteady().items() if failed > deadline or is_overdue]:
+    if late := [name for name, failed in unsteady.items() if failed > deadline or is_overdue]:
         return [f"probes still fail: {join_truncated(late)}"]
-    return ["requests to the API still fail at times"] if clients.last_api_failure() > deadline else []
+    return ["requests to the API still fail at times"] if api_failed > deadline else []
 
 
 def note_ended_effects(runs: Sequence[ExperimentRun]) -> None:

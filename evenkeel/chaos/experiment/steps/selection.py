@@ -5,6 +5,7 @@ from __future__ import annotations
 from evenkeel.chaos.context.aim import Aim, LabelledPods, NamedNode, NamedPod, NamedWorkloads, NamedZone
 from evenkeel.chaos.context.application import TEMPLATE_KINDS
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
+from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
@@ -94,3 +95,16 @@ def _is_named(context: ExperimentContext, on: Aim, victim: Victim) -> bool:
     if isinstance(on, NamedWorkloads):
         return all(target.app_namespace == victim.namespace and is_hit(target, victim) for target in targeted(context))
     return sorted(victim.nodes) == on.nodes(context.cluster)
+
+
+def hits_application(run: ExperimentRun, victim: Victim) -> bool:
+    """Return whether a fault on `victim` disrupts the application under test.
+
+    It does if the victim has Ready pods of the application (`replicas`) or is in its namespace. It also does if the
+    experiment's target is meant to test the application, even if it kills no pod, as when it stops the kubelet of the
+    application's node. That last rule does not apply to a node or zone that the test has named, which may have nothing
+    to do with the application.
+    """
+    is_place_named = isinstance(run.context.on, NamedNode | NamedZone)
+    is_aimed_at_application = run.experiment.target in run.fault.application_targets and not is_place_named
+    return is_aimed_at_application or bool(victim.replicas) or victim.namespace == run.context.app_namespace

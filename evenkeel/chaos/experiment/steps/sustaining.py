@@ -117,7 +117,8 @@ class Sustainer:
     def _await_effect(self) -> str:
         """Wait until a fault that needs traffic has had an effect, and return an empty string.
 
-        If it has had none within its `verify_timeout_s`, withdraw its proof and return the reason.
+        If it has had none within its `verify_timeout_s`, withdraw its proof and return the reason. An effect on only
+        some of its edges is recorded as `partial_effect`.
         """
         run, fault = self._run, self._run.fault
         if fault.persistence is None or fault.persistence.why_no_effect is None:
@@ -128,9 +129,13 @@ class Sustainer:
             if self._is_over():
                 return ""
             run.injection.after = evidence
-            if not (reason := fault.persistence.why_no_effect(run.victim, evidence, run.has_test_code)):
+            reason, has_any_effect = fault.persistence.why_no_effect(run.victim, evidence)
+            if not reason:
                 return ""
             if clock.now() >= deadline or clock.wait(self._closed, POLL_S):
+                if has_any_effect:
+                    run.injection.partial_effect = reason
+                    return ""
                 run.times.proven = NEVER
                 return reason
 

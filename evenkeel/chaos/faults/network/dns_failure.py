@@ -68,7 +68,7 @@ class DnsFailure(Fault):
     disruption = FaultDisruption(footprints=with_effect(Effect.UNRESPONSIVE), only_pods=True)
     timing = Timing(observe_s=(35, 36), healthy_within_s=60)
     persistence = Persistence(
-        escapes=_NewPods, why_no_effect=lambda victim, after, is_judged_whole: "" if after[DROPPED] else NO_LOOKUP
+        escapes=_NewPods, why_no_effect=lambda victim, after: ("" if after[DROPPED] else NO_LOOKUP, False)
     )
 
     def select(self, context: ExperimentContext, target: str) -> Victim:

@@ -70,20 +70,12 @@ def read_states(context: ExperimentContext, victim: Victim) -> dict[str, PodStat
     return states
 
 
-def why_no_effect(victim: Victim, after: Evidence, is_judged_whole: bool) -> str:
-    """Return a message that names the edges on which the filters hit no packet, or an empty string.
-
-    If `is_judged_whole` is true, a test's assertions judge the fault as a whole, so every dependency must have been
-    hit. Otherwise each edge gets its own outcome, and a hit on any one edge is enough.
-    """
+def why_no_effect(victim: Victim, after: Evidence) -> tuple[str, bool]:
+    """Return a message that names the edges on which the filters hit no packet, and whether they hit any."""
     hit = {_call_of(edge) for edge in victim.edges if after[evidence_name(edge)]}
-    missed = [str(edge) for edge in victim.edges if _call_of(edge) not in hit]
-    if not missed or (hit and not is_judged_whole):
-        return ""
-    return (
-        f"has hit no packet of {', '.join(missed)}: "
-        "send a request that makes the caller use the dependency while the fault is in place"
-    )
+    missed = ", ".join(str(edge) for edge in victim.edges if _call_of(edge) not in hit)
+    advice = "send a request that makes the caller use the dependency while the fault is in place"
+    return missed and f"has hit no packet of {missed}: {advice}", bool(hit)
 
 
 def _call_of(edge: ResolvedEdge) -> tuple[object, object]:

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator
 
 from evenkeel.base.result.plan import Invariant, Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
-from evenkeel.chaos.clients.probes.service_requests import HANG_S
+from evenkeel.chaos.clients.probes.probes import HANG_S
 from evenkeel.chaos.history.pod_lives import PodLife
 from evenkeel.chaos.history.sample import ERRORS, ProbeOutcome
 from evenkeel.chaos.prove.judge import needs

@@ -15,7 +15,7 @@ from msgspec import structs
 
 from evenkeel.base.result.plan import Invariant, Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
-from evenkeel.chaos.clients.probes.service_requests import HANG_S
+from evenkeel.chaos.clients.probes.probes import HANG_S
 from evenkeel.chaos.history.sample import ERRORS, ProbeOutcome
 from evenkeel.chaos.prove.judge import invariants, needs
 from evenkeel.chaos.prove.judge.replacement import Replacement

@@ -17,7 +17,7 @@ from evenkeel.base.result.model import RECOVERY_CHECK
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.outage_limit import with_new_limits
 from evenkeel.chaos.checks.summary import Conclusion
-from evenkeel.chaos.clients.probes.service_requests import until_timeout
+from evenkeel.chaos.clients.probes.probes import until_timeout
 from evenkeel.chaos.clients.traffic import objectives, outages
 from evenkeel.chaos.faults.replacements import REPLICAS_RESTORED_EVENT
 from evenkeel.chaos.faults.restarts import RESTART_OBJECTIVE

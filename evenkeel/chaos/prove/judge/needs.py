@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from math import inf
 
 from evenkeel.base.result.plan import Stage
-from evenkeel.chaos.clients.probes.service_requests import HANG_S
+from evenkeel.chaos.clients.probes.probes import HANG_S
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge.scene import Scene

@@ -16,7 +16,7 @@ from msgspec import structs
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Subject, Weakness
 from evenkeel.chaos.clients.functions.journeys import Settlement
-from evenkeel.chaos.clients.probes import service_requests
+from evenkeel.chaos.clients.probes import probes
 from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.pod_lives import PodLife
@@ -130,7 +130,7 @@ class Requests:
     def _has_just_succeeded(self) -> bool:
         """Whether the last `CLIENT_STEADY_S` seconds were measured, and none of their calls failed or is overdue."""
         history, latest = self.history, self._latest(CLIENT_STEADY_S)
-        timeout_s = service_requests.HANG_S if self.target is None else self.target.timeout_s
+        timeout_s = probes.HANG_S if self.target is None else self.target.timeout_s
         is_overdue = any(start < history.end - timeout_s for start in history.in_flight)
         if history.unmeasured_between(history.end - CLIENT_STEADY_S, inf):
             return False

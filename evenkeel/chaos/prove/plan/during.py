@@ -1,8 +1,4 @@
-"""Plans the block of `evenkeel prove --during`: its services, and the requests that are sent to them.
-
-The block is the period in which Evenkeel only observes, while somebody else disrupts the cluster. In this module, a
-subject is one probe together with the service that it measures.
-"""
+"""Plans `evenkeel prove --during`: its services, and the requests that are sent to them."""
 
 from __future__ import annotations
 

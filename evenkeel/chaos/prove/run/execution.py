@@ -1,15 +1,13 @@
 """Runs one planned fault: its baseline, the steps of its scenario, and a watch for late damage.
 
-A subject is one test of the plan, and a `trial` is the record of one fault. A `Block` is one injection with its
-rollback, and some faults nest several. A journey is a function of the user that acts as a client. A client is steady if
-its latest calls have succeeded. In a set of services, the empty name stands for the clients without a service.
+In a set of services, the empty name stands for the clients without a service.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from math import inf
@@ -27,13 +25,13 @@ from evenkeel.chaos.checks import ongoing_outages, starvation
 from evenkeel.chaos.checks.ongoing_outages import LimitedCalls
 from evenkeel.chaos.clients.functions.burst import Burst
 from evenkeel.chaos.clients.outages import compute_outage
-from evenkeel.chaos.clients.probes.service_requests import WARM_UP_S, until_timeout
+from evenkeel.chaos.clients.probes.default_requests import WARM_UP_S
+from evenkeel.chaos.clients.probes.probes import until_timeout
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.block_clients import BlockClients, ClusterProbes, Probes
-from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import metrics, own_traffic
+from evenkeel.chaos.experiment.measured_block import MeasuredBlock
+from evenkeel.chaos.experiment.measuring import metrics, own_traffic, probe_plan, probe_status
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions, unaccepted_outage
 from evenkeel.chaos.faults.network import dns_failure, edge_filters
 from evenkeel.chaos.history import pod_lives
@@ -76,28 +74,6 @@ class UnmeasuredError(Exception):
         self.subjects = subjects
 
 
-class _Readings(BlockClients):
-    """Reads the Prometheus objectives and the machine's CPU usage, for a fault that has no probes of its own."""
-
-    def start(self) -> None:
-        own_traffic.start_objectives(self.run, self.measurement)
-        self.measurement.read_cpu_usage(self.run)
-
-    def after_recovery(self) -> None:
-        own_traffic.finish(self.measurement, self.run.times.injected, clock.now())
-
-    def read_evidence(self) -> None:
-        self.measurement.read_cpu_usage(self.run)
-
-
-class _FurtherProbes(Probes):
-    """The additional probes of a fault that needs its own. The plan's clients keep running beside them."""
-
-    def __init__(self, run: ExperimentRun) -> None:
-        super().__init__(run)
-        self.measurement.is_beside_traffic = True
-
-
 @dataclass
 class _Performance:
     """The state of a scenario while its steps are carried out. Times are on the monotonic clock."""
@@ -105,6 +81,7 @@ class _Performance:
     application: Application
     fault: PlannedFault
     blocks: Sequence[Block]  # the outermost first
+    measured: MeasuredBlock | None  # the outermost, if it needs probes beside those of the plan
     stack: ExitStack = field(default_factory=ExitStack)
     bursts: dict[str, Burst] = field(default_factory=dict)  # by journey
     unused: list[str] = field(default_factory=list)  # the targets whose calls were never made
@@ -115,6 +92,10 @@ class _Performance:
     def block(self) -> Block:
         """The innermost block."""
         return self.blocks[-1]
+
+    def steps_of(self, block: Block) -> Block | MeasuredBlock:
+        """Return what takes the steps of one of the blocks."""
+        return self.measured if self.measured and block is self.blocks[0] else block
 
 
 @dataclass
@@ -134,7 +115,7 @@ class Executor:
         remaining_s: float = inf,
         long_baseline: bool = False,
         watch_s: float = 0.0,
-    ) -> tuple[list[Block], Trial | None]:
+    ) -> tuple[list[Block | MeasuredBlock], Trial | None]:
         """Wait for a steady baseline, inject the fault, roll it back, watch the recovery, and repair any damage.
 
         Return the fault's closed blocks, the outermost first, and its trial. A block is one injection with its
@@ -167,11 +148,11 @@ class Executor:
             if self.output:
                 self.output.note_baseline(application)
             performed = self._perform(application, fault, settings, remaining_s)
-            blocks = list(performed.blocks)
+            blocks = list(map(performed.steps_of, performed.blocks))
             if self.repairer.was_interrupted():
                 return blocks, None
             if any(map(_has_ended_early, blocks)):
-                blocks[0].verify_recovery()
+                metrics.verify_recovery(blocks[0].run)
                 return blocks, None
             times = blocks[0].run.times
             healthy = min(times.healthy, clock.now())
@@ -195,10 +176,11 @@ class Executor:
                 unused=performed.unused,
                 bursts=sorted(performed.bursts),
                 was_stopped=unaccepted_outage.has_stopped(blocks[0].run),
-                cpu_wait=starvation.cpu_wait_since(blocks[0].history.cluster.cpu_usage, times.injected),
+                cpu_wait=starvation.cpu_wait_since(blocks[0].run.cpu_usage, times.injected),
             )
         # Don't wait for Prometheus if a service still fails. If it recovered meanwhile, the repair would seem the cure.
-        blocks[0].verify_recovery(max_wait_s=0 if has_lasting_damage(application, trial) else metrics.MAX_SCRAPE_WAIT_S)
+        max_wait_s = 0 if has_lasting_damage(application, trial) else metrics.MAX_SCRAPE_WAIT_S
+        metrics.verify_recovery(blocks[0].run, max_wait_s=max_wait_s)
         output = self.output.read(application, trial) if self.output else {}
         return blocks, self.repair(application, replace(trial, output=output))
 
@@ -304,12 +286,14 @@ class Executor:
     ) -> _Performance:
         """Take the steps of the fault's scenario, and roll it back."""
         outermost, *inner = experiments.prepare(application, fault, settings, remaining_s)
-        # Only the outermost block measures anything. A fault on nodes also probes the cluster itself.
-        readings = ClusterProbes if fault.hits_nodes else _Readings
-        clients = _FurtherProbes if experiments.needs_own_probes(fault, settings) else readings
-        blocks = [self._block(outermost, clients, partial(self._limited_calls, application, fault))]
-        blocks += [self._block(prepared, BlockClients, None) for prepared in inner]
-        performance = _Performance(application, fault, blocks)
+        blocks = [self._block(outermost, partial(self._limited_calls, application, fault))]
+        blocks += [self._block(prepared, None) for prepared in inner]
+        measured = None
+        if experiments.needs_own_probes(fault, settings):
+            measured = MeasuredBlock(blocks[0], lambda run: probe_plan.at_half_rate(probe_plan.of_applications(run)))
+        elif fault.hits_nodes:
+            measured = MeasuredBlock(blocks[0], probe_plan.of_cluster)
+        performance = _Performance(application, fault, blocks, measured)
         with performance.stack:
             for step in fault.procedure.steps:
                 self._take(step, performance)
@@ -317,6 +301,8 @@ class Executor:
             # The fault is a packet filter. Before the rollback removes it, read for which targets it has hit no packet.
             if fault.procedure.is_held:
                 performance.unused = _unused(performance.block, fault, self.traffic.pods())
+            if measured and not inner:
+                measured.stop()
         return performance
 
     def _take(self, step: ScenarioStep, performance: _Performance) -> None:
@@ -353,11 +339,19 @@ class Executor:
     def _inject(self, performance: _Performance, before_last: Callable[[], None]) -> None:
         """Open and start each block, the outermost first. `before_last` is called just before the innermost starts."""
         for block in performance.blocks:
-            performance.stack.enter_context(block.opened())
-            block.prepare()
+            stack, steps = performance.stack, performance.steps_of(block)
+            stack.enter_context(block.guarded())
+            if isinstance(steps, MeasuredBlock):
+                stack.enter_context(steps.clients_running())
+                calls = partial(probe_status.limited_calls, steps.clients)
+                block.conditions += unaccepted_outage.conditions(block.run, calls)
+            elif block is performance.blocks[0]:
+                stack.enter_context(_taking_readings(block))
+            stack.enter_context(block.opened())
+            steps.prepare()
             if block is performance.block:
                 before_last()
-            block.start()
+            steps.start()
         performance.in_place = performance.blocks[0].run.times.injection_finished
 
     def _burst(self, performance: _Performance) -> None:
@@ -377,11 +371,13 @@ class Executor:
         fault, block = performance.fault, performance.block
         if fault.kind is Stage.AWAY_AT_START and not starts.await_new_pods(block.run):
             return
-        block.wait_for_recovery(
-            self._eviction_wait(block).poll if performance.application.may_evict_early(fault) else None
-        )
-        # A block with probes of its own (`has_limits`) is judged by the policy's limits instead.
-        if fault.kind is Scenario.ROLLOUT and not (block.run.recovered or block.clients.has_limits):
+        steps = performance.steps_of(block)
+        if performance.application.may_evict_early(fault):
+            steps.wait_for_recovery(meanwhile=self._eviction_wait(steps).poll)
+        else:
+            steps.wait_for_recovery()
+        # A block with probes of its own is judged by the policy's limits instead.
+        if fault.kind is Scenario.ROLLOUT and not (block.run.recovered or isinstance(steps, MeasuredBlock)):
             block.run.checks.append(checked("rollout-finished", None, UNFINISHED))
         if fault.kind is Stage.RESTARTED and not block.run.recovered:
             block.run.problems.append(NOT_BACK)
@@ -397,14 +393,14 @@ class Executor:
             if self.traffic.is_steady(awaited, since=since):
                 return
 
-    def _eviction_wait(self, block: Block) -> EvictionWait:
+    def _eviction_wait(self, block: Block | MeasuredBlock) -> EvictionWait:
         """Return an `EvictionWait` that waits until all clients which were steady at the injection are steady again."""
         injected = block.run.times.injected
         before = {requests.name for requests in self.traffic.requests() if requests.until(injected).is_steady}
 
         def is_steady() -> bool:
             steady = {requests.name for requests in self.traffic.requests() if requests.is_steady}
-            return block.clients.status.have_recovered() and before <= steady
+            return before <= steady and (isinstance(block, Block) or probe_status.have_recovered(block.clients))
 
         return EvictionWait(block.run, is_steady)
 
@@ -439,9 +435,7 @@ class Executor:
         }
         return (application.affected(fault) | (set() if stuck else {""})) - self.repairer.broken - stuck
 
-    def _block(
-        self, prepared: Prepared, clients: type[BlockClients], calls: Callable[[], Iterable[LimitedCalls]] | None
-    ) -> Block:
+    def _block(self, prepared: Prepared, calls: Callable[[], Iterable[LimitedCalls]] | None) -> Block:
         """Return a block that stops at a total outage of `calls`. An inner block has no `calls`."""
         experiment, settings, fault = prepared
         # An inner block does not wait for a healthy cluster, because the outer faults are still in place when it ends.
@@ -451,7 +445,7 @@ class Executor:
         block_run = preparation.open_run(experiment, settings, fault)
         on_outage = stop_conditions.on_outage(block_run, partial(self._outage_over, block_run.times))
         on_outage += unaccepted_outage.conditions(block_run, calls) if calls else []
-        return Block(block_run, [stop_conditions.on_watchdog(block_run), *on_outage], clients(block_run))
+        return Block(block_run, [stop_conditions.on_watchdog(block_run), *on_outage])
 
     def _limited_calls(self, application: Application, fault: PlannedFault) -> Iterator[LimitedCalls]:
         """Yield the calls of the journeys and the stateless probes that the fault may affect, with their limits."""
@@ -505,22 +499,36 @@ class Executor:
                 self.traffic.wait_until_steady(awaited, RESPOND_WITHIN_S, since=healthy)
 
 
+@contextmanager
+def _taking_readings(block: Block) -> Iterator[None]:
+    """Read the objectives and the machine's CPU usage around a block that has no probes of its own."""
+    run = block.run
+    with block.step():
+        objectives = own_traffic.await_objectives(run)
+        run.read_cpu_usage()
+    yield
+    if run.times.injected < inf and not (block.is_aborted or run.is_ending_early):
+        with block.step():
+            run.objectives = own_traffic.read_objectives(objectives, run.times.injected, clock.now())
+    block.attempt(run.read_cpu_usage)
+
+
 def _may_reach(application: Application, requests: Requests, service: str) -> bool:
     if requests.is_users:
         return application.may_need(requests.entries, [service])
     return requests.service in application.callers_of(service)
 
 
-def _has_ended_early(block: Block) -> bool:
+def _has_ended_early(block: Block | MeasuredBlock) -> bool:
     """Return whether a block was cut short, or never reached a point that its result needs."""
     times = block.run.times
     # A time is `inf` if it was never reached. A block whose own probes are judged by limits must have been proven and
     # rolled back. Any other only needs to be injected: a fault on calls has no proof if no call is made, and the trial
     # records that case.
-    awaited = (times.proven, times.rollback_finished) if block.clients.has_limits else (times.injected,)
+    awaited = (times.proven, times.rollback_finished) if isinstance(block, MeasuredBlock) else (times.injected,)
     if unaccepted_outage.has_stopped(block.run):  # the trial has what it needs to name the weakness
         return inf in (times.proven, times.rollback_finished) or block.run.interrupted
-    return inf in awaited or block.run.cut_short
+    return inf in awaited or block.run.cut_short or block.history.cut_short
 
 
 def _hold(block: Block, until: float) -> None:

@@ -18,7 +18,7 @@ from evenkeel.base.result.plan import Invariant
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.clients.functions.journeys import Settlement
-from evenkeel.chaos.clients.probes.service_requests import WARM_UP_S
+from evenkeel.chaos.clients.probes.default_requests import WARM_UP_S
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove.judge.trial import Requests, Trial
 from evenkeel.chaos.prove.plan import durations

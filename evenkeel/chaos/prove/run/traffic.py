@@ -1,10 +1,4 @@
-"""The clients that run from the first fault to the last, and the record of the application's pods.
-
-A client is a probe, a request of the locustfile, or a journey, which is a function of the user. A journey's work is
-what the application has accepted from it. To settle it is to run the journey's checks, and it is lost if they never
-pass. A client is steady if its latest calls have succeeded. `_rows` maps each Kubernetes Service to the name of the
-service under test that it belongs to.
-"""
+"""The clients that run from the first fault to the last, and the record of the application's pods."""
 
 from __future__ import annotations
 
@@ -25,12 +19,22 @@ from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.addresses.process import forwarder
 from evenkeel.chaos.clients.backoff import Backoff
+from evenkeel.chaos.clients.client import running
 from evenkeel.chaos.clients.functions.burst import Burst
 from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement, require_address
-from evenkeel.chaos.clients.probes import network_policy, placements, routes, served, service_requests, startup
-from evenkeel.chaos.clients.probes.probe_pods import LIFETIME_S
+from evenkeel.chaos.clients.probes import (
+    default_requests,
+    network_policy,
+    placements,
+    probes,
+    routes,
+    served,
+    service_requests,
+    startup,
+)
+from evenkeel.chaos.clients.probes.default_requests import WARM_UP_S
+from evenkeel.chaos.clients.probes.probes import HANG_S
 from evenkeel.chaos.clients.probes.served import Sent
-from evenkeel.chaos.clients.probes.service_requests import HANG_S, WARM_UP_S, Sender
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context import application as workloads
@@ -46,7 +50,6 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.rest import Rest, resource_path
 
 POLL_S = 0.5
-MAX_LAG_S = 5.0  # a probe pod whose log is older is replaced
 SAMPLE_TIMEOUT_S = 30.0
 NEW_CALLS = 2
 RECHECK_PATIENCE_S = 8.0
@@ -76,9 +79,9 @@ class PlanTraffic:
         self._services_by_port: dict[int, str] = {}
         self._locust: UserTraffic | None = None
         self._stack = ExitStack()
-        self._sending = self._stack.enter_context(ExitStack())
-        self._sender: Sender | None = None
-        self._sender_started = self._started = clock.now()
+        self._probes = probes.patient(self.context, [])
+        self._stack.callback(lambda: self._probes.stop())
+        self._started = clock.now()
         self._sent: Counter[str] = Counter()
         self._failed: Counter[str] = Counter()
 
@@ -122,8 +125,7 @@ class PlanTraffic:
             self._require_addresses()
         self._services_by_port = self._entry_ports() if self._journeys else {}
         for journey in self._journeys:
-            self._stack.callback(journey.stop)
-            journey.start()
+            self._stack.enter_context(running(journey))
         progress.report("starting the clients")
         warm_at = clock.now() + WARM_UP_S
         choice = service_requests.requests_for(self.context, self._profile)
@@ -131,8 +133,7 @@ class PlanTraffic:
         own = [target for target in choice.targets if not target.further_port or target.service in self._rows]
         self.targets = service_requests.as_real_clients(own)
         self.keep_sending()
-        assert self._sender is not None
-        sent = service_requests.first_responses(self._sender, max(HANG_S + 2, warm_at - clock.now()))
+        sent = default_requests.first_responses(self._probes, max(HANG_S + 2, warm_at - clock.now()))
         self._note_responses([*choice.rejected, *sent])
         self._warn_if_blocked([*choice.rejected, *sent])
         # Keep only the probes that have succeeded. The failures of any other would look like damage from the first
@@ -227,18 +228,14 @@ class PlanTraffic:
         If no other node can run a probe pod, only the probes from outside the cluster are sent.
         """
         relay.avoid(self.context.cluster, avoided)
-        now = clock.now()
         targets = [*self.targets, *([DNS] if routes.DNS in service_requests.allowed_routes(self._profile) else [])]
-        if self._sender is not None and self._sender.nodes.isdisjoint(avoided):
-            reporting_count = sum(series.history.end > now - MAX_LAG_S for series in self._sender.series())
-            if reporting_count == len(targets) and now < self._sender_started + LIFETIME_S / 2:
-                return
-        self._sender = None
-        self._sending.close()
+        if len(self._probes.requests()) == len(targets) and not self._probes.needs_restart(avoided):
+            return
+        self._probes.stop()
         if not placements.candidates(self.context, avoided):
             targets = [target for target in targets if target.outside]
-        self._sender = self._sending.enter_context(service_requests.sending(self.context, targets, avoided))
-        self._sender_started = now
+        self._probes = probes.patient(self.context, targets, avoided)
+        self._probes.start()
 
     @contextmanager
     def doubled(self, services: Collection[str]) -> Iterator[None]:
@@ -247,7 +244,7 @@ class PlanTraffic:
         The additional requests only add load. Their results are not read.
         """
         real = [target for target in self.targets if target.is_real and self._rows[target.service] in services]
-        with service_requests.sending(self.context, real):
+        with running(probes.patient(self.context, real)):
             yield
 
     def try_bursts(self) -> None:
@@ -287,8 +284,7 @@ class PlanTraffic:
         """Run the user's locustfile, if there is one, during a `with` statement. Raises `LocustfileError`."""
         with ExitStack() as stack:
             if configured := locustfile.configured(self._settings, self._profile):
-                users = UserTraffic(configured, locustfile.default_host(self._settings), limit_s=None)
-                stack.callback(users.stop)
+                users = stack.enter_context(running(UserTraffic(configured, locustfile.default_host(self._settings))))
                 users.wait_for_baseline()
                 self._locust = users
                 stack.callback(setattr, self, "_locust", None)
@@ -296,7 +292,6 @@ class PlanTraffic:
 
     def requests(self) -> list[Requests]:
         """Return every client with its calls so far: the probes, the journeys and the locustfile's requests."""
-        probes = self._sender.series() if self._sender else ()
         found = [
             Requests(
                 series.target.name,
@@ -305,7 +300,7 @@ class PlanTraffic:
                 series.target,
                 throttled=[sample.scheduled for sample in series.throttled],
             )
-            for series in probes
+            for series in self._probes.requests()
         ]
         found += [
             Requests(
@@ -442,5 +437,4 @@ class PlanTraffic:
 
     def forget(self, before: float) -> None:
         """Drop the probes' calls that ended before the monotonic time `before`, to free memory."""
-        if self._sender is not None:
-            self._sender.forget(before)
+        self._probes.forget(before)

@@ -34,7 +34,7 @@ def wait_for_writes(workload: DataWorkload, count: int) -> None:
     """Wait until `count` writes that began after this call have been acknowledged."""
     now = time.monotonic()
     for _ in attempts(TIMEOUT_S, 0.1):
-        if sum(write.ok and write.start >= now for writer in workload.history().writers for write in writer) >= count:
+        if sum(write.ok and write.start >= now for writer in workload.writes().writers for write in writer) >= count:
             return
     raise AssertionError(f"no {count} writes were acknowledged within {TIMEOUT_S:g} s")
 
@@ -51,7 +51,7 @@ def check(
         workload.finish(within_s)
     finally:
         workload.stop()
-    return Summary(workload.history())
+    return Summary(workload.writes())
 
 
 class ReplicatedSystem(Protocol):

@@ -12,8 +12,8 @@ import pytest
 from evenkeel.base.profile import Profile
 from evenkeel.base.profile.fields import ProbePodSettings
 from evenkeel.chaos.clients.probes import placements, routes, startup
-from evenkeel.chaos.clients.probes.client import Client
 from evenkeel.chaos.clients.probes.pod_manifest import KeptOutError, resources_within
+from evenkeel.chaos.clients.probes.probe_pod import ProbePod
 from evenkeel.chaos.clients.probes.probe_pods import ProbePods
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -42,7 +42,7 @@ def context(api: FakeApi, kubelet: FakeKubelet, state: Path, tmp_path: Path) -> 
 
 
 def admitted(context: ExperimentContext, target: Target = routes.DNS_TARGET) -> dict[str, Any]:
-    return Client(context.rest, "run", placements.candidates(context, ())[0], [target]).admitted_pod(60)
+    return ProbePod(context.rest, "run", placements.candidates(context, ())[0], [target]).admitted_pod(60)
 
 
 def join_mesh(api: FakeApi) -> None:

@@ -13,7 +13,7 @@ import pytest
 from evenkeel.base.timing import clock
 from evenkeel.chaos.checks.in_cluster import mark_incomplete, worst_result
 from evenkeel.chaos.clients.probes import placements, routes
-from evenkeel.chaos.clients.probes.client import Client
+from evenkeel.chaos.clients.probes.probe_pod import ProbePod
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Target
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
@@ -24,10 +24,10 @@ pytestmark = pytest.mark.integration(simulated=True)
 
 
 @pytest.fixture
-def client(api: FakeApi, kubelet: FakeKubelet, tmp_path: Path) -> Iterator[Client]:
+def client(api: FakeApi, kubelet: FakeKubelet, tmp_path: Path) -> Iterator[ProbePod]:
     """Yield a started client that probes DNS, once its first log line has been read."""
     rest = Rest.for_cluster(KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake"))
-    dns_client = Client(rest, "run-1", placements.find(rest, ())[0], [routes.DNS_TARGET])
+    dns_client = ProbePod(rest, "run-1", placements.find(rest, ())[0], [routes.DNS_TARGET])
     dns_client.create_pod(60)
     dns_client.start()
     deadline = clock.now() + 60
@@ -37,28 +37,28 @@ def client(api: FakeApi, kubelet: FakeKubelet, tmp_path: Path) -> Iterator[Clien
     dns_client.stop()
 
 
-Failure = Callable[[FakeKubelet, Client, FakeApi], None]
+Failure = Callable[[FakeKubelet, ProbePod, FakeApi], None]
 
 
-def kill_pod(kubelet: FakeKubelet, client: Client, api: FakeApi) -> None:
+def kill_pod(kubelet: FakeKubelet, client: ProbePod, api: FakeApi) -> None:
     kubelet.kill(client.pod)
 
 
-def evict_pod(kubelet: FakeKubelet, client: Client, api: FakeApi) -> None:
+def evict_pod(kubelet: FakeKubelet, client: ProbePod, api: FakeApi) -> None:
     kubelet.kill(client.pod)
     del api.objects[f"{OWN_PODS}/{client.pod}"]
 
 
-def truncate_log(kubelet: FakeKubelet, client: Client, api: FakeApi) -> None:
+def truncate_log(kubelet: FakeKubelet, client: ProbePod, api: FakeApi) -> None:
     status, text = kubelet.log(client.pod, 5)
     kubelet.log = lambda pod, lines: (status, text)  # type: ignore[method-assign]
 
 
-def fail_log_requests(kubelet: FakeKubelet, client: Client, api: FakeApi) -> None:
+def fail_log_requests(kubelet: FakeKubelet, client: ProbePod, api: FakeApi) -> None:
     kubelet.log = lambda pod, lines: (500, {"message": "the kubelet does not answer"})  # type: ignore[method-assign]
 
 
-def replace_log(kubelet: FakeKubelet, client: Client, api: FakeApi) -> None:
+def replace_log(kubelet: FakeKubelet, client: ProbePod, api: FakeApi) -> None:
     kubelet.log = lambda pod, lines: (200, "evenkeel-inside/1 another\n0 99999999\n")  # type: ignore[method-assign]
 
 
@@ -74,7 +74,7 @@ def replace_log(kubelet: FakeKubelet, client: Client, api: FakeApi) -> None:
     ids=["killed", "evicted", "cut off", "silent", "replaced"],
 )
 def test_client_with_an_incomplete_log_reports_the_reason(
-    api: FakeApi, kubelet: FakeKubelet, client: Client, failure: Failure, message: str
+    api: FakeApi, kubelet: FakeKubelet, client: ProbePod, failure: Failure, message: str
 ) -> None:
     client.stop()
     failure(kubelet, client, api)
@@ -83,7 +83,7 @@ def test_client_with_an_incomplete_log_reports_the_reason(
 
 
 def test_samples_written_while_the_log_was_unreadable_are_read_later(
-    kubelet: FakeKubelet, client: Client, tmp_path: Path
+    kubelet: FakeKubelet, client: ProbePod, tmp_path: Path
 ) -> None:
     read_log = kubelet.log
     fail_log_requests(kubelet, client, FakeApi.__new__(FakeApi))
@@ -100,7 +100,7 @@ def test_samples_written_while_the_log_was_unreadable_are_read_later(
 @pytest.mark.rerun_if_cpu_starved(reason="compares the age of the last log line with 5 s")
 @pytest.mark.timed
 @pytest.mark.integration(waits=True)
-def test_client_clock_is_mapped_to_the_local_clock_from_its_log(client: Client, kubelet: FakeKubelet) -> None:
+def test_client_clock_is_mapped_to_the_local_clock_from_its_log(client: ProbePod, kubelet: FakeKubelet) -> None:
     before = clock.now()
     client.read_log()
     assert client.last_line_at <= clock.now()

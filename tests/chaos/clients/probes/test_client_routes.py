@@ -9,7 +9,7 @@ import pytest
 
 from evenkeel.chaos.clients.probes import placements, routes
 from evenkeel.chaos.context.application import parse
-from evenkeel.chaos.experiment.measuring.clients import affected_nodes
+from evenkeel.chaos.experiment.experiment_run import affected_nodes
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.probe_target import Target

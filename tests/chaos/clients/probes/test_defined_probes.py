@@ -25,7 +25,7 @@ from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.probes import health, user_probes
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.experiment.measuring import clients
+from evenkeel.chaos.experiment.measuring import probe_status
 from evenkeel.chaos.experiment.run import run
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.history.probe_target import Target
@@ -112,7 +112,7 @@ def test_clients_whose_log_stalls_during_an_outage_do_not_end_the_observation(
         return (500, {"message": "the kubelet does not respond"}) if stalled else read_log(pod, lines)
 
     monkeypatch.setattr(kubelet, "log", stalling)
-    monkeypatch.setattr(clients, "MAX_LAG_S", 1.0)
+    monkeypatch.setattr(probe_status, "MAX_LAG_S", 1.0)
     chosen, fault = runner.find_experiment("pod-kill")
     with http_server(lambda _: response(500 if clock.now() < api.app_recovers_at else 201)) as (port, _):
         create_service(api, "web", ports=[{"port": port}])

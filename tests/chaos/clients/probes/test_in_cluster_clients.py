@@ -16,7 +16,7 @@ import pytest
 
 from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.prober.inside import build
-from evenkeel.chaos.clients.probes import client
+from evenkeel.chaos.clients.probes import probe_pod
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.measuring import baseline
@@ -191,7 +191,7 @@ def test_each_of_several_applications_is_measured(api: FakeApi, settings: Settin
 
 
 def test_clients_need_only_pod_permissions_in_the_run_namespace() -> None:
-    assert {str(permission) for permission in client.PERMISSIONS} == {
+    assert {str(permission) for permission in probe_pod.PERMISSIONS} == {
         "create pods in namespace evenkeel",
         "list pods in namespace evenkeel",
         "deletecollection pods in namespace evenkeel",

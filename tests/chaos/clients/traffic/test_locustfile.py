@@ -43,6 +43,7 @@ def disrupt(
 ) -> tuple[dict[str, Target], Check]:
     traffic = UserTraffic(Traffic(locustfile=file, host=shop.url, users=3, timeout_s=1.5), "", limit_s)
     try:
+        traffic.start()
         traffic.wait_for_baseline()
         start = time.monotonic()
         fault()

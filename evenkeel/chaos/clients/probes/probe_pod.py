@@ -1,4 +1,4 @@
-"""A probe pod inside the cluster, whose samples are read from its log during and after the experiment.
+"""A probe pod, whose samples are read from its log.
 
 The pod keeps probing while the API is down, and its log stays on the node, so missed lines can be read later. Outages
 are measured on the pod's clock. The offset to the local clock comes from the log: every line in a response was written
@@ -27,6 +27,7 @@ from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.inside import LogError
 from evenkeel.chaos.clients.probes import mesh, network_policy, pod_manifest, routes
+from evenkeel.chaos.clients.probes.merging import Witness
 from evenkeel.chaos.clients.probes.placements import RUN_ID_LABEL, Placement
 from evenkeel.chaos.clients.probes.pod_manifest import CONTAINER
 from evenkeel.chaos.history.probe_target import Target
@@ -55,22 +56,27 @@ START_TIMEOUT_S = 30.0
 SIDECAR_TIMEOUT_S = 30.0  # in addition, for a pod with injected containers
 BLOCKED_AFTER_S = 5.0  # a request that a NetworkPolicy forbids counts as blocked after this long without a response
 MAX_LAG_S = 3.0  # a log that is older does not show the current state
+MIN_REPORTED_S = 0.5
 FINAL_LOG_READ_TIMEOUT_S = 20.0  # for a client's node to respond again after the recovery
 LOG_OVERLAP_LINES = 50  # lines that each poll reads again
 WHOLE_LOG_TAIL_LINES = 1_000_000  # more than any log has
 
 
-class Client:
+class ProbePod:
     """A probe pod and the thread that reads its log from `start` to `read_back`. `recording` is thread-safe."""
 
     def __init__(self, rest: Rest, run: str, placement: Placement, targets: Sequence[Target]) -> None:
-        """Prepare a client without creating its pod."""
         self.node = placement.name
         self.targets = targets
         self.log_problem = ""  # why the log is incomplete; empty if it is complete
         self.clock_error_s = math.inf
         self.start_timeout_s = START_TIMEOUT_S
         self.may_have_wrong_architecture = False
+        self.created = clock.now()
+        self.witness = Witness()
+        self.first_read = math.inf  # the time of its newest line when its log was first examined
+        self.behind_since = math.inf
+        self.is_retired = False
         self._has_sidecars = False
         self._ready_at = -math.inf  # earlier probes may have failed because the pod's own proxy was starting
         self._rest = rest
@@ -239,6 +245,12 @@ class Client:
         if self._thread.is_alive():
             self._thread.join(POLL_TIMEOUT_S * 3)
 
+    def retire(self) -> None:
+        """Stop reading the pod's log, and distrust its failures from around its last log line on."""
+        self.is_retired = True
+        self.stop()
+        self.witness.doubt(max(self.last_line_at, self.created), math.inf)
+
     def _poll_log(self) -> None:
         while not clock.wait(self._stop, self._poll_s):
             self._try_reading_log()
@@ -281,6 +293,16 @@ class Client:
         """The local monotonic time at which the newest line was written, or negative infinity if there is none."""
         with self._lock:
             return self._clock_offset + self._lines[max(self._lines)].written_at if self._lines else -math.inf
+
+    @property
+    def reported_s(self) -> float:
+        """The seconds by which the log has advanced since `first_read`."""
+        return self.last_line_at - self.first_read
+
+    @property
+    def is_starting(self) -> bool:
+        """Whether the log has yet to advance. The pod's clock is unknown until then."""
+        return self.reported_s < MIN_REPORTED_S
 
     def recording(self) -> ProbeRecording:
         """Return the samples read so far, with their times converted to the local monotonic clock."""
