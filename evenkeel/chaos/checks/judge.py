@@ -14,6 +14,7 @@ from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.services import ServiceResult
 from evenkeel.chaos.checks import (
     acknowledged_writes,
+    call_results,
     dependencies,
     early_eviction,
     in_cluster,
@@ -27,7 +28,7 @@ from evenkeel.chaos.checks import (
 from evenkeel.chaos.checks.corroboration import errors
 from evenkeel.chaos.checks.corroboration.corroborate import corroborate
 from evenkeel.chaos.checks.summary import Conclusion
-from evenkeel.chaos.clients.traffic import objectives, outages
+from evenkeel.chaos.clients.traffic import objectives
 from evenkeel.chaos.faults.catalogue import all_faults
 from evenkeel.chaos.faults.fault_checks import Eventually, FaultCheck, OfProbes, SingleLeader, by_type
 from evenkeel.chaos.faults.injection_record import InjectionRecord
@@ -129,10 +130,10 @@ def _calls_of_test(history: History) -> Iterator[Target]:
     """Yield a result without a limit for each named call of the test's clients. Error messages are removed."""
     injected, timestamp = history.times.injected, history.clock.format_timestamp
     for client in (saved.history for saved in history.clients):
-        period = outages.Period(start=client.start, end=client.end, injected=injected, format_timestamp=timestamp)
+        period = call_results.Period(start=client.start, end=client.end, injected=injected, format_timestamp=timestamp)
         public = (replace(call, error=without_message(call.error)) for call in client.calls)
         for name, calls in by_name(public).items():
-            yield outages.measure(name, calls, period, client.end, limit_s=None, timeout_s=NEVER)
+            yield call_results.measure(name, calls, period, client.end, limit_s=None, timeout_s=NEVER)
 
 
 def _measure(history: History, policy: Profile) -> Result:
@@ -185,7 +186,7 @@ def _locust(history: History, policy: Profile) -> tuple[list[Target], list[Check
     """Return the results of the locustfile's requests and the check on Locust itself. Both are empty without Locust."""
     if history.locust is None:
         return [], []
-    period = outages.Period(
+    period = call_results.Period(
         start=history.times.injected,
         end=history.times.rollback_finished,
         rollback=history.times.rollback_started if history.has_rollback else None,

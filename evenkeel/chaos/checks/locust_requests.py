@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import matches_any_glob
 from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.checks import call_results
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.clients.traffic.user_traffic import CPU_HINT, OTHER_NAMES, TOO_MANY_NAMES
 from evenkeel.chaos.history import path_gaps
@@ -22,7 +23,7 @@ CHECK_NAME = "locustfile"
 
 def evaluate(
     locust: LocustRun,
-    period: outages.Period,
+    period: call_results.Period,
     limit_s: float | None,
     observe_only: Sequence[str] = (),
     *,
@@ -42,7 +43,7 @@ def evaluate(
         name: limit.after_failures(sum(not call.ok for call in calls)).seconds for name, calls in evaluated.items()
     }
     targets = [
-        outages.measure(name, calls, period, until, limit_s=limits.get(name), timeout_s=locust.timeout_s)
+        call_results.measure(name, calls, period, until, limit_s=limits.get(name), timeout_s=locust.timeout_s)
         for name, calls in named.items()
     ]
     statuses = [status for status in recording.statuses if status.at >= period.start]

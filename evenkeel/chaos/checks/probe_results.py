@@ -8,9 +8,9 @@ from http import HTTPStatus
 from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
+from evenkeel.chaos.checks.outage_limit import Comparison, compare
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.outages import (
-    MAX_IGNORED_GAP_S,
     NO_ACCESS_REASONS,
     SUCCESS_THRESHOLD,
     THROTTLED_REASON,
@@ -27,7 +27,7 @@ from evenkeel.chaos.history.latency import latency_quantiles, timeline
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.probe_target import LONG_TIMEOUT, REFERENCE
 from evenkeel.chaos.history.sample import RATE_ADVICE, ProbeRecording, Sample, conclusive
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Latency, Target, Verdict
+from evenkeel.chaos.result import FAIL, UNKNOWN, Latency, Target
 from evenkeel.model.impact.outage_limit import OutageLimit
 
 # When only a share of the requests fails, the last failure precedes the rollback by a moment.
@@ -118,20 +118,21 @@ def evaluate_outage(
     stops: bool,
     cut_short: bool,
 ) -> Target:
-    """Compare the outage of one probe with its limit, and return its result without the latency and timeline.
+    """Return the result of one probe without its latency and timeline.
 
-    `stops` says that the fault is meant to stop what the probe calls. `cut_short` says that the outage was not seen to
-    end by itself, which turns a pass against a limit into unknown. A long gap in which the prober was denied access
+    `stops` says that the fault is meant to stop what the probe calls. A long gap in which the prober was denied access
     makes any result but a failure unknown, and so does any gap that the application's rate limit has caused.
     """
     limit_s, setting, _ = limit.after_failures(measured.failed)
-    verdict = _verdict(measured, limit_s, stops=stops)
-    reason = _why_unknown(measured, limit_s) if verdict == UNKNOWN else ""
-    if verdict == FAIL:
-        reason = setting
-    if cut_short and verdict == PASS and limit_s is not None:
-        verdict = UNKNOWN
-        reason = f"out for at least {measured.longest:.1f} s, and not seen to recover by itself"
+    comparison = compare(measured, limit_s, cut_short=cut_short)
+    if stops and comparison is Comparison.FAILED_WITHOUT_LIMIT:
+        comparison = Comparison.WITHIN
+    verdict, reason = comparison.verdict, _reason(comparison, measured, limit_s, setting)
+    if not measured.requests:
+        verdict, reason = (
+            UNKNOWN,
+            reason if measured.longest_hole and comparison is Comparison.GAP else "was not measured",
+        )
     denied = [
         hole for hole in measured.holes if hole.reason in NO_ACCESS_REASONS and hole.length > access.MIN_ACCESS_LAPSE_S
     ]
@@ -192,31 +193,13 @@ def _cut_short(
     )
 
 
-def _verdict(measured: Outage, limit_s: float | None, *, stops: bool) -> Verdict:
-    """Return the verdict on an outage.
-
-    Without a limit, any failed request makes it unknown, unless the fault is meant to stop the target (`stops`). With a
-    limit, it is unknown if gaps in the measurement could hide an outage over that limit.
-    """
-    if measured.requests == 0:
-        return UNKNOWN
-    if limit_s is None:
-        return PASS if stops or measured.failed == 0 else UNKNOWN
-    if measured.exceeds(limit_s):
-        return FAIL  # certain, regardless of the samples that can't be evaluated
-    if measured.at_most > limit_s and round(measured.error_bar, 3) > MAX_IGNORED_GAP_S:
-        return UNKNOWN
-    return PASS
-
-
-def _why_unknown(measured: Outage, limit_s: float | None) -> str:
-    """Return why the outage can't be evaluated against its limit."""
+def _reason(comparison: Comparison, measured: Outage, limit_s: float | None, setting: str) -> str:
+    if comparison.verdict is not UNKNOWN:
+        return setting if comparison is Comparison.OVER else ""
+    if comparison is Comparison.CUT_SHORT:
+        return f"out for at least {measured.longest:.1f} s, and not seen to recover by itself"
     if measured.longest_hole is None or limit_s is None:
-        return (
-            "was not measured"
-            if measured.requests == 0
-            else f"{measured.failed} of {measured.requests} requests failed"
-        )
+        return f"{measured.failed} of {measured.requests} requests failed"
     gap = f"{measured.longest_hole.reason} for {measured.longest_hole.length:.1f} s"
     if measured.longest_hole.length > limit_s:
         return f"{gap}, longer than the limit of {limit_s:g} s"

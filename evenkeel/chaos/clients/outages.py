@@ -90,6 +90,7 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
     holes: list[MeasurementGap]  # longer than the measurement's resolution
     at_most: float  # the upper bound of the longest outage, including holes
     longest_hole: MeasurementGap | None  # the longest hole within that upper bound
+    is_scheduled: bool = True  # the calls had a fixed interval, so the missing ones are known
     has_partial: bool = True  # False where the policy limits the share of failures instead
 
     @property
@@ -392,6 +393,7 @@ def compute_outage(
         failed=failed,
         windows=windows,
         holes=[hole for period in periods for hole in period.holes],
+        is_scheduled=bool(interval),
         at_most=widest.at_most if interval else _longest_silence_s(calls, since, until),
         longest_hole=max(widest.holes, key=lambda hole: hole.length, default=None),
     )

@@ -11,8 +11,8 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.loads import Load, LoadEvent, LoadMetric
-from evenkeel.chaos.checks import locust_requests, starvation, verdict
-from evenkeel.chaos.clients.traffic import objectives, outages
+from evenkeel.chaos.checks import call_results, locust_requests, starvation, verdict
+from evenkeel.chaos.clients.traffic import objectives
 from evenkeel.chaos.history.history import History, unapplied
 from evenkeel.chaos.history.record import ExperimentRecord
 from evenkeel.chaos.load import catalogue
@@ -117,7 +117,9 @@ def _user_figures(history: History, policy: Profile, control: str) -> Iterator[L
     """Yield the figures of the user's locustfile and of the policy's objectives."""
     if history.locust is not None:
         times = history.times
-        period = outages.Period(start=times.started, end=times.ended, format_timestamp=history.clock.format_timestamp)
+        period = call_results.Period(
+            start=times.started, end=times.ended, format_timestamp=history.clock.format_timestamp
+        )
         limit_s = request_limit(policy, control).seconds
         targets, check = locust_requests.evaluate(history.locust, period, limit_s, policy.traffic.observe_only)
         for target in targets:

@@ -9,9 +9,9 @@ import yaml
 
 from evenkeel.base import profile
 from evenkeel.chaos.checks import locust_requests
+from evenkeel.chaos.checks.call_results import Period
 from evenkeel.chaos.checks.probe_results import evaluate_outage
 from evenkeel.chaos.clients.outages import compute_outage
-from evenkeel.chaos.clients.traffic.outages import Period
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.files import custom

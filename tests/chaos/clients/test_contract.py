@@ -59,7 +59,7 @@ def rig(request, tmp_path):
             api, *_ = map(request.getfixturevalue, ("api", "kubelet", "state"))
             cluster = KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake")
             stack.callback(safety_session.end, cluster)
-            target = Target(name="get", url=shop.url, timeout_s=5, outside=request.param == "outside probes")
+            target = Target(name="get", url=shop.url, interval_s=0.1, outside=request.param == "outside probes")
             client = probes.patient(ExperimentContext(cluster, Rest.for_cluster(cluster), ()), [target])
         yield Rig(client, partial(setattr, shop, "failing", "/"))
 

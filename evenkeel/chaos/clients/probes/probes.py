@@ -168,7 +168,7 @@ class Probes:
         # whose samples are not in the recording.
         recordings = [(pod.last_line_at, pod.recording()) for pod in self.pods]
         if self.prober is not None:
-            end = min(self._stopped, clock.now() - 2 * INTERVAL_S)  # its file is written in batches
+            end = self._stopped if self._stopped < inf else clock.now() - 2 * INTERVAL_S  # it writes in batches
             recordings.append((end, self._last_recording or self.prober.recording()))
         by_name = {name: (samples, end) for end, recording in recordings for name, samples in recording.samples.items()}
         return [

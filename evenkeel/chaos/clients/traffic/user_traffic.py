@@ -198,7 +198,7 @@ class UserTraffic:
             return False
         for requests in self._evaluated(recording).values():
             affected = outages.split(requests, since, timeout_s)[1]
-            if self.limit_s is not None and compute_outage(affected).proven_s > self.limit_s:
+            if self.limit_s is not None and compute_outage(affected).exceeds(self.limit_s):
                 continue
             if outages.is_failing(affected, recording.until, EPISODE_GAP_S):
                 return False

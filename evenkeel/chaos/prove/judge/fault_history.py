@@ -14,11 +14,12 @@ from evenkeel.base.profile import Profile, on_kind
 from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.model import RECOVERY_CHECK
+from evenkeel.chaos.checks import call_results
 from evenkeel.chaos.checks.judge import judge
 from evenkeel.chaos.checks.outage_limit import with_new_limits
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.probes.probes import until_timeout
-from evenkeel.chaos.clients.traffic import objectives, outages
+from evenkeel.chaos.clients.traffic import objectives
 from evenkeel.chaos.faults.replacements import REPLICAS_RESTORED_EVENT
 from evenkeel.chaos.faults.restarts import RESTART_OBJECTIVE
 from evenkeel.chaos.history.calls import CallHistory
@@ -167,7 +168,7 @@ def targets(application: Application, trial: Trial, clock: WallClock) -> list[Ta
     """
     # Bringing nodes back, or stopping the fault, may end an outage, which is then reported as a lower bound.
     rollback = trial.lifted if trial.fault.hits_nodes or trial.was_stopped else None
-    period = outages.Period(
+    period = call_results.Period(
         start=trial.injected, end=trial.ended, rollback=rollback, format_timestamp=clock.format_timestamp
     )
     kind = CALLER_KIND if trial.fault.procedure.restarts_container else "app"
@@ -187,7 +188,7 @@ def targets(application: Application, trial: Trial, clock: WallClock) -> list[Ta
         calls = until_timeout([call for call in sent if call.end >= trial.injected or call.ok], requests.target)
         # The record is complete only up to the start of the oldest call that has not ended.
         until = min(requests.history.end, *requests.history.in_flight, inf)
-        target = outages.measure(
+        target = call_results.measure(
             requests.name, calls, period, until, limit_s=inf if limit_s is None else limit_s, timeout_s=inf
         )
         target = structs.replace(target, budget_s=limit_s)

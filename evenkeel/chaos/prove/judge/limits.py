@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.baseline_line import OUTAGE_JITTER_S
 from evenkeel.base.result.matrix import Cell, Scenario
 from evenkeel.base.result.plan import Invariant, Subject, Weakness, WeaknessKind
+from evenkeel.chaos.checks.outage_limit import Comparison, compare
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic.outages import is_failing
 from evenkeel.chaos.prove.judge.comparison import CellOutcome
@@ -87,7 +88,7 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
                 continue
             blamed, *_ = application.origins(fault, target) or tested
             limit_s = journey_limit_s(application, fault, target)
-            if outage.exceeds(limit_s):
+            if compare(outage, limit_s) is Comparison.OVER:
                 evidence = (
                     f"{requests.name} fails for {_length(outage.proven_s, cut_short)} if {scenario.traits.condition}"
                 )

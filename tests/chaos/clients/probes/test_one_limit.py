@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from evenkeel.chaos.checks import call_results
 from evenkeel.chaos.checks.probe_results import evaluate_outage
 from evenkeel.chaos.clients.outages import compute_outage
-from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.probe_target import Target
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
@@ -23,9 +23,9 @@ def test_probes_and_other_calls_agree_on_a_limit(limit_s: float, failures: int, 
     outcomes = [ProbeOutcome.REFUSED if 30 <= n < 30 + failures else ProbeOutcome.OK for n in range(100)]
     calls = [Sample.of("app", n, n / 10, n / 10, n / 10 + 0.001, outcome) for n, outcome in enumerate(outcomes)]
     outage = compute_outage(calls, TARGET.interval_s)
-    period = outages.Period(start=2, end=10, format_timestamp=timestamp)
+    period = call_results.Period(start=2, end=10, format_timestamp=timestamp)
     as_probes = evaluate_outage(TARGET, outage, OutageLimit(limit_s), timestamp, stops=False, cut_short=False)
-    as_calls = outages.measure("app", calls, period, 10, limit_s=limit_s, timeout_s=1)
+    as_calls = call_results.measure("app", calls, period, 10, limit_s=limit_s, timeout_s=1)
     assert (as_probes.verdict, as_calls.verdict) == (verdict, verdict)
 
 

@@ -16,8 +16,8 @@ from evenkeel.audit.header import profile_header
 from evenkeel.base import profile as profiles
 from evenkeel.base.confidentiality import free_text
 from evenkeel.base.profile.fields import Traffic
-from evenkeel.chaos.checks import locust_requests
-from evenkeel.chaos.clients.traffic import locustfile, outages
+from evenkeel.chaos.checks import call_results, locust_requests
+from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -48,7 +48,7 @@ def disrupt(
         start = time.monotonic()
         fault()
         time.sleep(2.5)
-        period = outages.Period(start=start, end=time.monotonic(), format_timestamp=timestamp)
+        period = call_results.Period(start=start, end=time.monotonic(), format_timestamp=timestamp)
         targets, check = locust_requests.evaluate(traffic.finish(), period, limit_s)
     finally:
         traffic.stop()

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
-from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.checks import call_results
 from evenkeel.chaos.history.locust_recording import LocustRecording, Request, Status, saturated_fraction
 from evenkeel.chaos.result import Target, timestamp
 
@@ -23,8 +23,8 @@ def requests(every_s: float = 0.25, fails: Callable[[float], bool] = lambda _: F
 def measure(sent: list[Request], limit_s: float | None = 5.0, pending: float | None = None) -> Target:
     status = Status(END, 1, 0.0, 0.0, 0.0, [] if pending is None else [("GET /", pending)])
     by_name = LocustRecording(requests=sent, statuses=[status]).by_name(timeout_s=5.0)
-    period = outages.Period(start=START, end=ROLLBACK, rollback=ROLLBACK, format_timestamp=timestamp)
-    return outages.measure("GET /", by_name["GET /"], period, END, limit_s=limit_s, timeout_s=5.0)
+    period = call_results.Period(start=START, end=ROLLBACK, rollback=ROLLBACK, format_timestamp=timestamp)
+    return call_results.measure("GET /", by_name["GET /"], period, END, limit_s=limit_s, timeout_s=5.0)
 
 
 @pytest.mark.parametrize(("outage_s", "verdict"), [(0, "pass"), (4, "pass"), (5.25, "unknown"), (6, "fail")])
