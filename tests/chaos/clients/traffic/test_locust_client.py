@@ -16,7 +16,7 @@ pytestmark = pytest.mark.integration(waits=True)
 
 @pytest.fixture
 def chaos(settings: Settings, request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> Chaos:
-    monkeypatch.setattr("evenkeel.chaos.clients.traffic.outages.RESOLUTION_S", 60.0)  # for a busy test machine
+    monkeypatch.setattr("evenkeel.chaos.checks.outage_limit.RESOLUTION_S", 60.0)  # for a busy test machine
     return Chaos(settings, request)
 
 
