@@ -123,7 +123,7 @@ def _limited_services(history: History) -> Iterator[ServiceNames | None]:
         case PlanSection() if isinstance(section.fault.kind, Scenario):
             yield from (service.names for service in section.application.services.values())
         case DuringSection():
-            yield from (subject.names for subject in section.subjects)
+            yield from (request.names for request in section.requests)
 
 
 def replay(run: Run, directory: Path, policy_file: Path | None = None) -> Run:
@@ -227,14 +227,14 @@ def _accepted(services: Sequence[ServiceResult], old: Profile, new: Profile) -> 
 def _plan_result(saved: PlanResult, findings: Findings) -> PlanResult:
     """Return the result of the saved plan with the new `findings`.
 
-    No new fault can be injected, so a subject that would now need another fault is reported as not tested.
+    No new fault can be injected, so a test that would now need another fault is reported as not tested.
     """
-    # Prepare a reason for every subject, which is one test of the plan. It is used only if the new findings leave the
-    # subject without a result.
-    further = [Untested(tested.subject, Omission.NOT_MEASURED, "it needs another fault") for tested in saved.tested]
-    omissions = {untested.subject: untested for untested in (*further, *saved.untested)}
-    pending = [omissions[subject] for subject in findings.pending(omissions) if subject in omissions]
-    unmeasured = [untested for subject, untested in findings.unmeasured.items() if subject in omissions]
+    # Prepare a reason for every test. It is used only if the new findings leave the
+    # test without a result.
+    further = [Untested(tested.test, Omission.NOT_MEASURED, "it needs another fault") for tested in saved.tested]
+    omissions = {untested.test: untested for untested in (*further, *saved.untested)}
+    pending = [omissions[test] for test in findings.pending(omissions) if test in omissions]
+    unmeasured = [untested for test, untested in findings.unmeasured.items() if test in omissions]
     planned = findings.plan_result([*unmeasured, *pending], saved.notes)
     return replace(planned, gaps=saved.gaps, services=saved.services, left_broken=saved.left_broken)
 

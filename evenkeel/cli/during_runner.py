@@ -100,7 +100,7 @@ def _start(clients: DuringClients, writer: RunWriter) -> None:
 
 
 def _announce(clients: DuringClients) -> None:
-    names = list(dict.fromkeys(subject.row.name for subject in clients.plan.subjects))
+    names = list(dict.fromkeys(request.row.name for request in clients.plan.requests))
     _say(f"Observing {join_truncated(names, MAX_NAMES)}. Ctrl-C ends it sooner, and still writes the report.")
     if clients.plan.unprobed:
         _say(_unprobed_sentence(clients.plan.unprobed))

@@ -131,7 +131,7 @@ class Preview:
             unavailable=dict(scope.untestable.items()),
             due=scope.required,
         )
-        return make_plan(application, scope.subjects(application), constraints)
+        return make_plan(application, scope.tests(application), constraints)
 
     def _application(self, scope: Scope) -> Application:
         """Return the application that the manifests describe, as `prove` would find it on a new kind cluster.

@@ -37,9 +37,9 @@ def _coverage_control(plan: PlanResult, declared: Collection[str]) -> Control:
     Like a gap in an audit, an untested service thus prevents a pass, but fails only a strict run.
     """
     # On kind, a control-plane node runs no pod of the application.
-    tested = {test.subject.service for test in plan.tested if test.subject.scenario is not Scenario.CONTROL_PLANE}
+    tested = {test.test.service for test in plan.tested if test.test.scenario is not Scenario.CONTROL_PLANE}
     left_out = dict.fromkeys(declared, "it is declared, but does not run on kind under this name")
-    left_out |= {untested.subject.service: untested.reason for untested in plan.untested}
+    left_out |= {untested.test.service: untested.reason for untested in plan.untested}
     reasons = {name: reason for name, reason in left_out.items() if name not in tested}
     return Control(
         id="prove",
@@ -117,5 +117,5 @@ def complete(run: Run, obstacles: Sequence[Obstacle], notes: Sequence[str], decl
 
 def missing_scenarios(planned: PlanResult, required: Collection[Scenario]) -> list[str]:
     """Return a problem for each of the `required` scenarios that no fault has tested."""
-    tested = {test.subject.scenario for test in planned.tested}
+    tested = {test.test.scenario for test in planned.tested}
     return [f"no fault has tested the scenario {scenario.label}" for scenario in required if scenario not in tested]

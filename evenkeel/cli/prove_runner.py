@@ -119,14 +119,14 @@ def _announce(plan_run: PlanRun, fault: PlannedFault) -> None:
     done = len(plan_run.findings.experiments)
     total = done + len(plan_run.plan.faults)
     action = describe_action(fault.kind, fault.targets, plan_run.scope.prefix, fault.workload)
-    again = "" if plan_run.findings.weaknesses.suspected.keys().isdisjoint(fault.subjects) else " (repeated)"
+    again = "" if plan_run.findings.weaknesses.suspected.keys().isdisjoint(fault.tests) else " (repeated)"
     remaining = format_estimate(plan_run.plan.seconds)
     print_stderr(wrap_to_terminal(f"Fault {done + 1} of {total}, {remaining} to go: {action}{again}"))
 
 
 def _record_dependencies(plan_run: PlanRun, fault: PlannedFault) -> None:
     """Save which dependencies this fault has shown to be hard or soft, in the file that audits read."""
-    outcomes = [outcome for subject, outcome in plan_run.findings.calls.items() if subject in fault.subjects]
+    outcomes = [outcome for test, outcome in plan_run.findings.calls.items() if test in fault.tests]
     try:
         measurements.record(plan_run.settings.dependencies_path, outcomes)
     except ProfileError as error:
@@ -220,7 +220,7 @@ def untested_reason(untested: Sequence[Untested], *, named: bool) -> str:
     counted = (
         test for test in untested if test.omission.prevents_pass or (named and test.omission is Omission.NOT_APPLICABLE)
     )
-    columns = dict.fromkeys(test.subject.column for test in counted)
+    columns = dict.fromkeys(test.test.column for test in counted)
     return f"not tested, for the reason given above: {', '.join(columns)}" if columns else ""
 
 

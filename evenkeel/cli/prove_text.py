@@ -1,6 +1,6 @@
 """Formats the plan and the summary of `evenkeel prove`.
 
-A *subject* is one test: a scenario for one service or dependency. One fault can cover several subjects. `prefix` is the
+A *test* is one test: a scenario for one service or dependency. One fault can cover several tests. `prefix` is the
 `NAMESPACE/` that is left out of names, and is empty if there are several namespaces.
 """
 
@@ -54,15 +54,15 @@ MAX_LINES = 6  # of each list below the weaknesses; the report has all
 
 def fault_lines(plan: Plan, name: str, prefix: str) -> list[str]:
     """Return a heading for the service or namespace `name`, and the faults with their durations."""
-    subjects = [subject for fault in plan.faults for subject in fault.subjects]
-    total = len(subjects) + len(plan.untested)
+    tests = [test for fault in plan.faults for test in fault.tests]
+    total = len(tests) + len(plan.untested)
     duration = f", in about {matrix.format_estimate(plan.seconds)}" if plan.faults else ""
-    lines = [f"Plan for {name}: {count(len(plan.faults), 'fault')} for {len(subjects)} of {total} tests{duration}."]
+    lines = [f"Plan for {name}: {count(len(plan.faults), 'fault')} for {len(tests)} of {total} tests{duration}."]
     for number, fault in enumerate(plan.faults, 1):
         action = describe_action(fault.kind, fault.targets, prefix, fault.workload)
         lines.append(f"  {number}. ({matrix.format_estimate(fault.seconds)}) {action}")
         if fault.hits_nodes:
-            tested = [subject.service.removeprefix(prefix) for subject in fault.subjects]
+            tested = [test.service.removeprefix(prefix) for test in fault.tests]
             lines.append(f"       tests {join_truncated(tested, 8)}")
     return lines
 
@@ -103,7 +103,7 @@ def service_summary(outcomes: Sequence[CellOutcome]) -> str:
     lines = ["", ROW_FORMAT.format("scenario", "estimated", "measured", "").rstrip()]
     for outcome in outcomes:
         measurement = outcome.measurement
-        scenario = outcome.subject.column
+        scenario = outcome.test.column
         estimate = matrix.format_cell(outcome.cell if measurement is None else measurement.estimate)
         if measurement is None:
             lines.append(ROW_FORMAT.format(scenario, estimate, "not measured", outcome.result.verdict))
@@ -151,12 +151,12 @@ def summary(run: Run, prefix: str) -> str:
     lines += _section("Other faults that did not pass", list(_fault_lines(run.experiments, planned)))
     lines += traffic_section(run.experiments)
     total = len(planned.tested) + len(planned.untested)
-    kinds = Counter(test.subject.stage or test.subject.column for test in planned.tested)
+    kinds = Counter(test.test.stage or test.test.column for test in planned.tested)
     tested = ", ".join(f"{number} {kind}" for kind, number in kinds.items())
     lines += ["", f"{faults} made {len(planned.tested)} of {total} tests{tested and ': '}{tested}."]
     lines += [services.summary(run.services, prefix)] if run.services else []
     lines += filter(None, [describe_prometheus(run.experiments)])
-    if run.plan and not run.plan.weaknesses and not any(test.subject.dependency for test in planned.tested):
+    if run.plan and not run.plan.weaknesses and not any(test.test.dependency for test in planned.tested):
         lines.append("No dependency was tested, so a weakness in a call would not have been found.")
     notes = [shorten(without_namespace(note, prefix), NOTE_WIDTH, placeholder=" …") for note in planned.notes]
     lines += _section(services.TITLE, services.untested_lines(run.services, prefix))
@@ -184,18 +184,18 @@ def notes(findings: Findings, gaps: Sequence[str]) -> list[str]:
     if findings.overloads:
         lines.append(f"{count(findings.overloads, 'fault')} overloaded the cluster, and blamed nothing.")
     # The caveat that no crash was tested no longer applies to a service whose crash another fault has tested.
-    resolved = {(Caveat.NO_CRASH, subject.service) for subject in findings.tested if subject.stage is Stage.CRASH}
+    resolved = {(Caveat.NO_CRASH, test.service) for test in findings.tested if test.stage is Stage.CRASH}
     for caveat, text in CAVEATS.items():
         if names := sorted(name for service_caveat, name in findings.caveats - resolved if service_caveat is caveat):
             lines.append(text.format(join_truncated(names)))
     wrong = {
-        outcome.subject: outcome
+        outcome.test: outcome
         for outcome in findings.cells
         if outcome.measurement and outcome.measurement.refuted
-        if not outcome.subject.workload  # the estimate may be about another workload of the Service
+        if not outcome.test.workload  # the estimate may be about another workload of the Service
     }
     if wrong:
-        cells = [f"{subject} ({outcome.comparison})" for subject, outcome in wrong.items()]
+        cells = [f"{test} ({outcome.comparison})" for test, outcome in wrong.items()]
         lines.append(f"{count(len(cells), 'wrong estimate')}, for which nothing fails: {', '.join(cells)}")
     return [*lines, f"Dependencies may be missing: {'; '.join(gaps)}"] if gaps else lines
 
@@ -227,7 +227,7 @@ def _outage_phrases(by_fault: Mapping[int, Target]) -> list[str]:
 
 
 def _fault_lines(results: Sequence[Result], planned: PlanResult) -> Iterator[str]:
-    """Yield the reasons of the faults that did not pass, unless a weakness or an untested subject already has them."""
+    """Yield the reasons of the faults that did not pass, unless a weakness or an untested test already has them."""
     given = {test.reason for test in planned.untested}
     for number, result in enumerate(results, 1):
         if result.verdict in (FAIL, UNKNOWN) and not has_weakness(result) and bare_reason(result) not in given:

@@ -66,7 +66,7 @@ def _measurements(run: Run) -> dict[str, Verdict]:
 
     A planned fault is known by its subject, because one experiment may test several services.
     """
-    results = [(str(tested.subject), tested.verdict) for tested in run.plan.tested] if run.plan else []
+    results = [(str(tested.test), tested.verdict) for tested in run.plan.tested] if run.plan else []
     results += [(identity(e), e.verdict) for e in run.experiments if e.test or not (run.plan and run.plan.tested)]
     for load in run.loads:
         workload = load.target.rpartition("/")[2]  # its namespace may be temporary

@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Stage, Subject, Untested, Weakness, WeaknessKind
+from evenkeel.base.result.plan import PlannedTest, Stage, Untested, Weakness, WeaknessKind
 from evenkeel.base.wording import join_truncated
 
 MAX_NAMES = 8
@@ -110,16 +110,16 @@ def _short(name: str, prefix: str) -> str:
     return kind + space + key.removeprefix(prefix)
 
 
-def describe_fault(subject: Subject) -> str:
-    """Return what is done to test a subject, such as "roll out cart" or "the failure of a node".
+def describe_fault(test: PlannedTest) -> str:
+    """Return what is done to test a test, such as "roll out cart" or "the failure of a node".
 
-    A subject is one scenario or further fault for a service, or for its calls to one dependency.
+    A test is one scenario or further fault for a service, or for its calls to one dependency.
     """
-    if subject.kind in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES):
-        return describe_action(subject.kind, [f"{subject.service}={subject.dependency}"], workload=subject.workload)
-    if subject.scenario is None or subject.scenario.traits.hits_one_workload:
-        return describe_action(subject.kind, [subject.dependency or subject.service], workload=subject.workload)
-    return subject.scenario.traits.separate_event
+    if test.kind in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES):
+        return describe_action(test.kind, [f"{test.service}={test.dependency}"], workload=test.workload)
+    if test.scenario is None or test.scenario.traits.hits_one_workload:
+        return describe_action(test.kind, [test.dependency or test.service], workload=test.workload)
+    return test.scenario.traits.separate_event
 
 
 def describe_weakness(weakness: Weakness, prefix: str = "") -> str:
@@ -144,19 +144,19 @@ def remedy(weakness: Weakness) -> str:
 
 def untested_lines(untested: Iterable[Untested], prefix: str = "") -> list[str]:
     """Return one line for each reason, with the faults and the services that it applies to, without `prefix`."""
-    subjects = defaultdict(list)
+    tests = defaultdict(list)
     for test in untested:
-        subjects[test.reason].append(test.subject)
-    return [f"{_describe_subjects(of_reason, prefix)}: {reason}" for reason, of_reason in subjects.items()]
+        tests[test.reason].append(test.test)
+    return [f"{_describe_subjects(of_reason, prefix)}: {reason}" for reason, of_reason in tests.items()]
 
 
-def _describe_subjects(subjects: Iterable[Subject], prefix: str = "") -> str:
+def _describe_subjects(tests: Iterable[PlannedTest], prefix: str = "") -> str:
     """Group the services and calls that have the same faults, as in "pod, rollout (cart, web); silent (web -> db)"."""
     faults_by_name: dict[str, dict[str, None]] = defaultdict(dict)
-    for subject in subjects:
-        caller_and_dependency = [name.removeprefix(prefix) for name in (subject.service, subject.dependency) if name]
-        name = _with_workload(" -> ".join(caller_and_dependency), subject.workload, prefix)
-        faults_by_name[name][subject.stage or subject.column] = None
+    for test in tests:
+        caller_and_dependency = [name.removeprefix(prefix) for name in (test.service, test.dependency) if name]
+        name = _with_workload(" -> ".join(caller_and_dependency), test.workload, prefix)
+        faults_by_name[name][test.stage or test.column] = None
     names_by_faults = defaultdict(list)
     for name, faults in faults_by_name.items():
         names_by_faults[", ".join(sorted(faults))].append(name)

@@ -36,6 +36,7 @@ DESCRIBED_TYPES = (
     *("PlanResult", "Weakness", "WeaknessKind"),
 )
 JSON_TYPE_LABELS = {"number": "float", "integer": "int", "boolean": "bool", "": "any JSON"}
+PUBLISHED_NAMES = {"PlannedTest": "Subject"}  # of definitions in the schema
 
 
 def json_schema() -> str:
@@ -45,7 +46,10 @@ def json_schema() -> str:
         "title": model.SCHEMA,
         **msgspec.json.schema(model.Run),
     }
-    return msgspec.json.format(msgspec.json.encode(schema), indent=2).decode() + "\n"
+    text = msgspec.json.format(msgspec.json.encode(schema), indent=2).decode()
+    for name, published in PUBLISHED_NAMES.items():
+        text = text.replace(f'"{name}"', f'"{published}"').replace(f'/{name}"', f'/{published}"')
+    return text + "\n"
 
 
 def markdown() -> str:

@@ -258,10 +258,8 @@ def _describe_plan(run: Run, plan: PlanResult) -> str:
     gets the ordinary headline instead if it has failed for another reason, or has run only pytest tests and nothing
     from the plan.
     """
-    with_result = [test.subject for test in plan.tested if test.verdict is not Verdict.UNKNOWN]
-    tests = (
-        f"{count(len(with_result), 'test')} of {count(len({subject.service for subject in with_result}), 'service')}"
-    )
+    with_result = [test.test for test in plan.tested if test.verdict is not Verdict.UNKNOWN]
+    tests = f"{count(len(with_result), 'test')} of {count(len({test.service for test in with_result}), 'service')}"
     accepted = sum(weakness.is_excused for weakness in plan.weaknesses)
     to_fix = sum(not weakness.accepted_by for weakness in plan.weaknesses)
     has_only_pytest_tests = not (plan.tested or plan.untested) and (

@@ -125,8 +125,8 @@ def _steps(run: ExperimentRun) -> list[Line]:
 
 def _transitions(change: Change) -> Iterator[tuple[str, str, str]]:
     """Yield the kind, the name and the new state of each pod or node that has changed."""
-    # The subject is "node/NAME", "static/NAME" for a static pod, or "pods/NAME" for all pods of an application.
-    kind, _, name = change.subject.partition("/")
+    # The key is "node/NAME", "static/NAME" for a static pod, or "pods/NAME" for all pods of an application.
+    kind, _, name = change.key.partition("/")
     if kind == "node":
         yield "node", name, str(change.new or "gone")
     elif kind == "static":

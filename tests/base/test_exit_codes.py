@@ -57,7 +57,7 @@ def controls(*verdicts: str, control_id: str = "APP-01") -> list[Control]:
     return [Control(id=control_id, title="", verdict=Verdict(verdict)) for verdict in verdicts]
 
 
-FAILED_CELL = plan.Tested(subject=plan.Subject("shop/web"), at="", verdict=Verdict.FAIL, revision="")
+FAILED_CELL = plan.Tested(test=plan.PlannedTest("shop/web"), at="", verdict=Verdict.FAIL, revision="")
 INCOMPLETE = Coverage(workloads=2, unknown_workloads=1)
 
 

@@ -73,7 +73,7 @@ def test_what_a_small_cluster_leaves_out_is_listed_and_prevents_a_pass(
     installation = plan(tmp_path, "{files: a.yaml}", {"a.yaml": ROBUST})
     preview = Preview(Settings(cluster="kind", environment="staging"), installation, load("kind"), size, ())
     planned = preview.plan(Scope(namespaces=installation.namespaces, untestable=size.untestable), inf)
-    assert {omitted.subject.kind for omitted in planned.untested} == untested
+    assert {omitted.test.kind for omitted in planned.untested} == untested
     run = model.Run(id="", started=model.timestamp(), state=model.State.FINISHED, controls=[start_control([])])
     mark_untestable(run, size.untestable)
     assert decide(run).verdict is (model.Verdict.UNKNOWN if untested else model.Verdict.PASS)

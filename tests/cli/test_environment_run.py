@@ -144,8 +144,8 @@ def test_tests_that_are_unknown_or_all_skipped_do_not_pass(verdicts: list[Verdic
 
 @pytest.mark.parametrize("is_installed", [True, False])
 def test_a_service_that_no_fault_has_tested_prevents_a_pass(is_installed: bool) -> None:
-    tested = plans.Tested(subject=plans.Subject("shop/db"), at=model.timestamp(), verdict=Verdict.PASS, revision="")
-    untested = plans.Untested(plans.Subject("shop/web"), plans.Omission.UNSUPPORTED, "")
+    tested = plans.Tested(test=plans.PlannedTest("shop/db"), at=model.timestamp(), verdict=Verdict.PASS, revision="")
+    untested = plans.Untested(plans.PlannedTest("shop/web"), plans.Omission.UNSUPPORTED, "")
     planned = plans.PlanResult(tested=[tested], untested=[untested] if is_installed else [])
     result = model.Run(id="", started=tested.at, state=model.State.FINISHED, plan=planned)
     complete(result, [], [], [] if is_installed else ["shop/web"])
@@ -157,7 +157,7 @@ def test_a_service_that_no_fault_has_tested_prevents_a_pass(is_installed: bool) 
 )
 def test_the_loss_of_a_control_plane_node_alone_has_not_tested_a_service(scenario: Scenario, verdict: Verdict) -> None:
     tested = plans.Tested(
-        subject=plans.Subject("shop/web", scenario), at=model.timestamp(), verdict=Verdict.PASS, revision=""
+        test=plans.PlannedTest("shop/web", scenario), at=model.timestamp(), verdict=Verdict.PASS, revision=""
     )
     result = model.Run(id="", started=tested.at, state=model.State.FINISHED, plan=plans.PlanResult(tested=[tested]))
     complete(result, [], [], ["shop/web"])

@@ -77,7 +77,7 @@ def test_pod_failure_and_canary_release_of_an_argo_rollout_match_their_estimates
         replica_sets = kubectl(lab, "get", "replicasets", "-ncanary", "-oname").split()
     run = model.decode((tmp_path / "run" / "run.json").read_bytes())
     assert run.plan is not None
-    assert {(tested.subject.column, tested.verdict) for tested in run.plan.tested} == {
+    assert {(tested.test.column, tested.verdict) for tested in run.plan.tested} == {
         ("pod", "pass"),
         ("rollout", "pass"),
     }

@@ -68,7 +68,7 @@ def test_one_command_names_exactly_the_planted_weaknesses_with_shared_faults(
         output
     )
     assert len(measurements.read(tmp_path / measurements.FILE_NAME)) == DEPENDENCY_COUNT, output
-    tested = Counter(entry.subject.column for entry in run.plan.tested)
+    tested = Counter(entry.test.column for entry in run.plan.tested)
     assert set(tested) >= {"dependency", "pod", "rollout", "crash", "node", "drain"}, output
     assert min(tested["pod"], tested["rollout"]) > SERVICE_COUNT / 2, output
     plan = re.search(r"Plan for store: (?P<faults>\d+) faults for (?P<tests>\d+) of", output)

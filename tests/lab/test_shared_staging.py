@@ -82,5 +82,5 @@ def test_the_role_edit_finds_the_weakness_passes_its_fix_and_leaves_nothing_behi
     before = contents(staging)
     fixed = staging.prove(*options)
     assert fixed.code == 0, fixed.output
-    assert {test.subject.column for test in fixed.plan.tested} >= {"pod", "rollout"}
+    assert {test.test.column for test in fixed.plan.tested} >= {"pod", "rollout"}
     assert contents(staging) == before

@@ -11,7 +11,7 @@ from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Cause, Cell, Effect, Matrix, Row, Scenario
 from evenkeel.base.result.measurement import with_measurements
 from evenkeel.base.result.model import Cluster, Run, State, Verdict
-from evenkeel.base.result.plan import Omission, PlanResult, Subject, Untested, Weakness, WeaknessKind
+from evenkeel.base.result.plan import Omission, PlannedTest, PlanResult, Untested, Weakness, WeaknessKind
 from evenkeel.base.result.verdict import summarize
 from tests.report.example_matrix import outage_cell
 from tests.report.measurements import experiment, target
@@ -33,7 +33,7 @@ CUT = Weakness(
 )
 STUCK = Weakness(WeaknessKind.NO_RECOVERY, "shop/web", "shop/db", "still fails", workload="Deployment shop/web")
 SUSPECTED = replace(STUCK, doubt="a second fault did not show it")
-NO_TIME = Untested(Subject("shop/web", Scenario.POD), Omission.NO_TIME, "the time was up")
+NO_TIME = Untested(PlannedTest("shop/web", Scenario.POD), Omission.NO_TIME, "the time was up")
 
 
 def planned(*weaknesses: Weakness, **fields: Any) -> Run:
@@ -48,7 +48,7 @@ def planned(*weaknesses: Weakness, **fields: Any) -> Run:
     ]
     experiments = [experiment(target(3), fault="F-02", target="Deployment shop/cart", verdict=verdict)]
     tested = [
-        plan.Tested(subject=Subject(service, Scenario.ROLLOUT), at=STARTED, verdict=Verdict.PASS, revision="1")
+        plan.Tested(test=PlannedTest(service, Scenario.ROLLOUT), at=STARTED, verdict=Verdict.PASS, revision="1")
         for service in ("shop/cart", "shop/web")
     ]
     run = Run(

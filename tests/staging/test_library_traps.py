@@ -160,5 +160,5 @@ def test_dependencies_are_not_tested_if_connections_bypass_the_tracking(
         monkeypatch.setattr(conntrack, "SCRIPT", f"({conntrack.SCRIPT}) | grep -v src=")
     with closing(PlanRun(Scope(namespaces=[shop.staging.name], columns=["dependency"]), settings, 600)) as run:
         run.make_plan()
-        unknown = {left.subject.service: left.omission for left in run.untested("") if not left.subject.dependency}
+        unknown = {left.test.service: left.omission for left in run.untested("") if not left.test.dependency}
     assert unknown == dict.fromkeys([] if is_tracked else [shop.web, shop.store, shop.cache], Omission.NOT_MEASURED)

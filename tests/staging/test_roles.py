@@ -90,7 +90,7 @@ def test_the_role_that_edit_is_told_to_ask_for_allows_every_request(shop: Stagin
     done = shop.prove(f"-n{shop.name}", "--scenario=dependency,crash,dns", *CONSENT, policy={"nodes": {"shell": "pod"}})
     assert forbidden(request_log) == set()
     stages = set(Stage) - {Stage.RESTARTED, Stage.PROCESS}
-    assert {test.subject.stage for test in done.plan.tested} == stages, done.output
+    assert {test.test.stage for test in done.plan.tested} == stages, done.output
 
 
 def test_the_shipped_roles_allow_every_request_of_a_single_fault(shop: Staging, request_log: Path) -> None:

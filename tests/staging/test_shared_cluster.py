@@ -23,7 +23,7 @@ KILL = "--scenario=pod", "--allow-disruption"
 
 
 def measured(done: Finished) -> set[tuple[str, Scenario | None]]:
-    return {(test.subject.service.partition("/")[2], test.subject.scenario) for test in done.plan.tested}
+    return {(test.test.service.partition("/")[2], test.test.scenario) for test in done.plan.tested}
 
 
 def test_a_service_that_turns_strangers_away_is_tested_only_with_a_login(staging: Staging) -> None:
@@ -89,7 +89,7 @@ def test_a_service_is_tested_beside_one_with_a_pending_pod(staging: Staging) -> 
     before = staging.pod_uids("half")
     done = staging.prove(f"-n{staging.name}", *KILL, "--accept-outage")
     assert measured(done) == {("web", Scenario.POD)}, done.output
-    assert [left.subject.service for left in done.plan.untested] == [f"{staging.name}/half"]
+    assert [left.test.service for left in done.plan.untested] == [f"{staging.name}/half"]
     assert staging.pod_uids("half") == before
 
 

@@ -58,7 +58,7 @@ def prove(staging: Staging, scenarios: str, *options: str, **policy: object) -> 
 
 
 def refused(done: Finished) -> set[str]:
-    return {left.subject.service.partition("/")[2] for left in done.plan.untested if left.omission is Omission.REFUSED}
+    return {left.test.service.partition("/")[2] for left in done.plan.untested if left.omission is Omission.REFUSED}
 
 
 def test_the_only_copy_of_data_is_not_erased(staging: Staging) -> None:

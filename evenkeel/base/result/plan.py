@@ -6,7 +6,7 @@ from enum import StrEnum
 from math import inf
 from typing import Annotated
 
-from msgspec import Meta, Struct
+from msgspec import Meta, Struct, field
 
 from evenkeel.base.result.base_types import Timestamp, Verdict
 from evenkeel.base.result.matrix import Scenario
@@ -30,7 +30,7 @@ class Stage(StrEnum):
     DNS = "dns"  # the pods of the service get no response to their lookups
 
 
-class Subject(Struct, frozen=True, omit_defaults=True):
+class PlannedTest(Struct, frozen=True, omit_defaults=True):
     """A cell of the failure matrix, or a further fault on a service or its dependency."""
 
     service: Annotated[str, Meta(examples=["shop/cart"])]
@@ -63,7 +63,7 @@ class Subject(Struct, frozen=True, omit_defaults=True):
 class Tested(Struct, kw_only=True, frozen=True):
     """A subject that a fault has tested. Later runs read this to decide what is due."""
 
-    subject: Subject
+    test: PlannedTest = field(name="subject")
     at: Timestamp
     verdict: Verdict
     revision: Annotated[str, Meta(description="a hash of the workloads; the result expires when it changes")]
@@ -87,7 +87,7 @@ class Omission(StrEnum):
 class Untested(Struct, frozen=True):
     """A subject that no fault of the run has tested."""
 
-    subject: Subject
+    test: PlannedTest = field(name="subject")
     omission: Omission
     reason: str
 

@@ -40,9 +40,9 @@ def evaluate(changes: Sequence[Change], targeted: Collection[str], injected: flo
     before: dict[str, int] = {}
     after: dict[str, int] = {}
     for change in changes:
-        if not change.subject.startswith(STATIC_POD_PREFIX):
+        if not change.key.startswith(STATIC_POD_PREFIX):
             continue
-        pod = change.subject.removeprefix(STATIC_POD_PREFIX)
+        pod = change.key.removeprefix(STATIC_POD_PREFIX)
         if change.at <= injected:
             _record_restarts(before, pod, change.new)
             continue
@@ -72,7 +72,7 @@ def _former_leaders(changes: Sequence[Change], injected: float) -> set[str]:
     """Return the pods of leaders whose Lease was acquired again after the injection, by them or by another pod."""
     # A Lease's state is (holder, transitions), and a static pod is named COMPONENT-NODE.
     return {
-        f"{change.subject.removeprefix(LEASE_PREFIX)}-{holder_hostname(change.old[0])}"
+        f"{change.key.removeprefix(LEASE_PREFIX)}-{holder_hostname(change.old[0])}"
         for change in changes
-        if change.subject.startswith(LEASE_PREFIX) and change.at > injected and change.old and change.old[0]
+        if change.key.startswith(LEASE_PREFIX) and change.at > injected and change.old and change.old[0]
     }

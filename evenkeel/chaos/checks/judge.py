@@ -247,7 +247,7 @@ def _ends_of_outages(history: History, targets: Sequence[Target]) -> Iterator[Re
         if history.record.lost_access and any(gap.end == end for gap in target.probe_gaps):
             continue  # nobody saw when, or whether, it recovered
         at = parse_timestamp(end) - history.clock.offset_s
-        yield RecoveryStep("recovered", at, "answers-again", f"{target.name} responds again", subject=target.name)
+        yield RecoveryStep("recovered", at, "answers-again", f"{target.name} responds again", component=target.name)
 
 
 def _unsent_probes(history: History, result: Result) -> Iterator[str]:

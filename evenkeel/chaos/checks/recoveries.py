@@ -29,7 +29,7 @@ def phases(steps: Iterable[RecoveryStep], injected: float, clock: WallClock) -> 
             at=clock.format_timestamp(step.at),
             since_injection_s=round(step.at - injected, 3),
             event=step.event,
-            subject=step.subject,
+            subject=step.component,
             node=step.node,
             what=step.description,
         )
@@ -100,7 +100,7 @@ def evaluate(step: RecoveryStep, limit_s: float, history: PollHistory, injected:
         verdict, message = _evaluate_observed(step.at, seconds, limit, history, until)
         message = f"{step.description} after {seconds:.2f} s{message}"
     return Check(
-        name=step.name, subject=step.subject, verdict=verdict, message=message, seconds=seconds, budget_s=limit
+        name=step.name, subject=step.component, verdict=verdict, message=message, seconds=seconds, budget_s=limit
     )
 
 

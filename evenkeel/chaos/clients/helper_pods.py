@@ -135,11 +135,11 @@ def ready_endpoints(rest: Rest, service: str) -> frozenset[str]:
 
 
 def role_poller(context: ExperimentContext, role: str) -> Poller:
-    """Return a poller for the state of each helper pod with a role. Its subjects are `own/NAME`."""
+    """Return a poller for the state of each helper pod with a role. Its keys are `own/NAME`."""
     pods = CachedList(context.rest, PODS_PATH, Pod, {"labelSelector": f"{ROLE_LABEL}={role}"})
 
     def poll() -> Mapping[str, Any]:
-        # The constant subject makes the first poll a baseline even if there is no pod yet.
+        # The constant key makes the first poll a baseline even if there is no pod yet.
         return {"own": "", **{f"own/{pod.name}": pod_state(pod) for pod in pods.read()}}
 
     return Poller(role_poller_name(role), poll)

@@ -79,7 +79,7 @@ class ObservationPlan:
     cluster: Cluster
     profile: Profile
     matrix: Matrix
-    subjects: Sequence[ObservedRequest]
+    requests: Sequence[ObservedRequest]
     selectors: Mapping[str, LabelSelector]  # of the observed Services and their dependencies, by NAMESPACE/NAME
     sees_nodes: bool
     detection_s: float  # how long the cluster takes to notice a failed node
@@ -120,8 +120,8 @@ class DuringClients:
         self._stack.callback(self._follower.stop)
         self._follower.start()
         context = ExperimentContext(plan.cluster, Rest.for_cluster(plan.cluster), plan.applications)
-        inside = [subject.target for subject in plan.subjects if subject.inside]
-        outside = [subject.target for subject in plan.subjects if not subject.inside]
+        inside = [request.target for request in plan.requests if request.inside]
+        outside = [request.target for request in plan.requests if not request.inside]
         candidates = pod_placements(context, inside, self._nodes()) if inside else []
         self._stack.callback(safety_session.end, plan.cluster)
         probes = self._probes = Probes(
@@ -174,7 +174,7 @@ class DuringClients:
     def finish(self, checks: Sequence[Check] = ()) -> History:
         """Stop the clients, and return the observation's history.
 
-        The history has the outages of each observed request (a *subject*), and the disruptions that were seen in the
+        The history has the outages of each observed request, and the disruptions that were seen in the
         cluster, such as drains. It also has the caller's `checks`, and further checks that say what was not observed.
         """
         period = Interval(self._since, clock.now())
@@ -186,11 +186,11 @@ class DuringClients:
         readings = own_traffic.read_objectives(self._objectives, period.start, period.end)
         history = self._follower.history
         self.disruptions = find_disruptions(history.episodes, history.losses, self.plan.detection_s)
-        subjects = [dataclasses.replace(subject, target=subject.target.public) for subject in self.plan.subjects]
+        requests = [dataclasses.replace(request, target=request.target.public) for request in self.plan.requests]
         series = [
-            OutageSeries(subject.target, period.start, self._periods_of(subject.row.name)) for subject in subjects
+            OutageSeries(request.target, period.start, self._periods_of(request.row.name)) for request in requests
         ]
-        from_pods = [outages for outages, subject in zip(series, self.plan.subjects, strict=True) if subject.inside]
+        from_pods = [outages for outages, request in zip(series, self.plan.requests, strict=True) if request.inside]
         # `_read` fills the series with their samples, and yields the reasons why some samples may be missing.
         interruptions = [
             *_read(
@@ -222,7 +222,7 @@ class DuringClients:
             times=FaultTimes(started=period.start, ended=period.end),
             objectives=readings,
             section=DuringSection(
-                subjects=subjects,
+                requests=requests,
                 series={outages.target.name: outages for outages in series},
                 disruptions=self.disruptions,
                 rows={row.name: row for row in self.plan.matrix.rows},
@@ -278,7 +278,7 @@ class DuringClients:
         if not self.plan.sees_nodes:
             remarks.append("this account may not list nodes, so a drain shows only as evictions")
         unprobed_ports = {
-            subject.row.name: subject.other_ports for subject in self.plan.subjects if subject.other_ports
+            request.row.name: request.other_ports for request in self.plan.requests if request.other_ports
         }
         for name, ports in unprobed_ports.items():
             remarks.append(

@@ -63,7 +63,7 @@ def run(
         conclusion = _choose_attempt(conclusion, second)
         outside_changes = outside_changes + second.record.interference
     if audits is not None and conclusion.record.injected:
-        conclusion = conclusion.with_facts(audit=audits.after(hit, {change.subject for change in outside_changes}))
+        conclusion = conclusion.with_facts(audit=audits.after(hit, {change.reference for change in outside_changes}))
     return replace(conclusion.result(), repeated=tries_again)
 
 

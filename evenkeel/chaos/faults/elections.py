@@ -60,7 +60,7 @@ def takeover_steps(observation: Observation) -> list[RecoveryStep]:
         # Naming the poller that observes a step makes the step required. A step without one is optional.
         poller = LEASES if component in observation.victim.leader_of else ""
         steps.append(
-            RecoveryStep("acted", change.at if change else None, "takeover", text, subject=component, poller=poller)
+            RecoveryStep("acted", change.at if change else None, "takeover", text, component=component, poller=poller)
         )
     return steps
 

@@ -25,27 +25,25 @@ class Observation(msgspec.Struct, frozen=True):
         """All changes since the injection."""
         return [change for change in self.changes if change.at > self.injected]
 
-    def changes_to(self, subject: str) -> list[Change]:
-        """Return the changes of one subject, such as "node/worker-1", since the injection."""
-        return [change for change in self.after_injection if change.subject == subject]
+    def changes_to(self, key: str) -> list[Change]:
+        """Return the changes of one key, such as "node/worker-1", since the injection."""
+        return [change for change in self.after_injection if change.key == key]
 
-    def states(self, subject: str) -> list[tuple[float, Any]]:
-        """Return `(time, state)` pairs: a subject's state at the injection, followed by each of its later states.
+    def states(self, key: str) -> list[tuple[float, Any]]:
+        """Return `(time, state)` pairs: a key's state at the injection, followed by each of its later states.
 
-        Changes in which the subject disappeared are left out.
+        Changes in which the key disappeared are left out.
         """
-        states = [
-            (change.at, change.new) for change in self.changes if change.subject == subject and change.new is not None
-        ]
+        states = [(change.at, change.new) for change in self.changes if change.key == key and change.new is not None]
         earlier = [(at, state) for at, state in states if at <= self.injected]
         return earlier[-1:] + [(at, state) for at, state in states if at > self.injected]
 
-    def first_time(self, subject: str, condition: Callable[[Any], bool], since: float | None = None) -> float | None:
-        """Return when a subject first changed to a state that meets `condition`, or None if it never did.
+    def first_time(self, key: str, condition: Callable[[Any], bool], since: float | None = None) -> float | None:
+        """Return when a key first changed to a state that meets `condition`, or None if it never did.
 
         Only changes after the injection count, and only those after `since` if it is given.
         """
-        changes = self.changes_to(subject)
+        changes = self.changes_to(key)
         return next(
             (change.at for change in changes if condition(change.new) and (since is None or change.at > since)), None
         )

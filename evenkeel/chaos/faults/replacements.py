@@ -65,12 +65,10 @@ def event_times(observation: Observation, selector: str = "") -> dict[str, float
 def endpoint_removal_steps(observation: Observation, pods: Collection[str]) -> list[RecoveryStep]:
     """Return a step for each Service that had all `pods` as endpoints, with the time when the last of them left."""
     steps = []
-    for subject in sorted(
-        {change.subject for change in observation.after_injection if change.subject.startswith("endpoints/")}
-    ):
-        if pods and set(pods) <= set(observation.changes_to(subject)[0].old or ()):
-            at = observation.first_time(subject, lambda listed: not set(pods) & set(listed or ()))
-            steps.append(RecoveryStep("detected", at, "endpoint-removed", f"{len(pods)} pod(s) left {subject}"))
+    for key in sorted({change.key for change in observation.after_injection if change.key.startswith("endpoints/")}):
+        if pods and set(pods) <= set(observation.changes_to(key)[0].old or ()):
+            at = observation.first_time(key, lambda listed: not set(pods) & set(listed or ()))
+            steps.append(RecoveryStep("detected", at, "endpoint-removed", f"{len(pods)} pod(s) left {key}"))
     return steps
 
 

@@ -69,8 +69,8 @@ def app_pod_steps(observation: Observation) -> list[RecoveryStep]:
 
 def pod_changes(observation: Observation) -> list[Change]:
     """Return the changes to the pods of each targeted application since the injection."""
-    subjects = {f"pods/{target.app_name}" for target in targeted(observation.context)}
-    return [change for change in observation.after_injection if change.subject in subjects]
+    keys = {f"pods/{target.app_name}" for target in targeted(observation.context)}
+    return [change for change in observation.after_injection if change.key in keys]
 
 
 def _pod_steps(observation: Observation) -> list[RecoveryStep]:

@@ -44,6 +44,14 @@ def _pick(old: Json, *keys: str) -> Json:
     return {key: old[key] for key in keys if key in old}
 
 
+def _renamed(old: Any, **names: str) -> Any:
+    return old and {names.get(key, key): value for key, value in old.items()}
+
+
+def _fault(old: Json) -> Any:
+    return _renamed(old, subjects="tests")
+
+
 def _block(old: Json) -> Json:
     return old | {"format": V2}
 
@@ -51,10 +59,17 @@ def _block(old: Json) -> Json:
 def _planned_fault(old: Json) -> Json:
     outermost, *inner = map(_block, old["blocks"])
     trial = old["trial"] or {"without_calls": None, "calls": []}
-    section = {"of": "prove", "inner": inner, "trial": trial["without_calls"]}
+    bare = trial["without_calls"]
+    section = {
+        "of": "prove",
+        "inner": inner,
+        "fault": _fault(old["fault"]),
+        "trial": bare and bare | {"fault": _fault(bare["fault"])},
+        "late": [_renamed(damage, subject="test") for damage in old.get("late", ())],
+    }
     return outermost | {
         "clients": [*outermost.get("clients", ()), *trial["calls"]],
-        "section": section | _pick(old, "application", "fault", "notes", "late"),
+        "section": section | _pick(old, "application", "notes"),
     }
 
 

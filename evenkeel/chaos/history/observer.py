@@ -45,7 +45,9 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
     """A timestamped state transition of a watched object."""
 
     at: float  # the poll that first showed it, on the monotonic clock
-    subject: str  # "node/master-1", "lease/kube-scheduler", "endpoints/web", "pods/web", "static/POD"
+    key: str = msgspec.field(
+        name="subject"
+    )  # "node/master-1", "lease/kube-scheduler", "endpoints/web", "pods/web", "static/POD"
     old: Any
     new: Any
 
@@ -73,7 +75,7 @@ PollFunction = Callable[[], Mapping[str, Any]]
 class Poller(msgspec.Struct, frozen=True):
     """A named function that the observer calls every `every_s` seconds.
 
-    `poll` returns the current state of each subject, and raises `RestError` if it can't read them.
+    `poll` returns the current state of each key, and raises `RestError` if it can't read them.
     """
 
     name: str
@@ -155,9 +157,9 @@ class Observer:
             else:
                 now = clock.now()
                 self._changes += [
-                    Change(at=now, subject=subject, old=previous.get(subject), new=current.get(subject))
-                    for subject in {**previous, **current}
-                    if previous and previous.get(subject) != current.get(subject)  # the first poll has no changes
+                    Change(at=now, key=key, old=previous.get(key), new=current.get(key))
+                    for key in {**previous, **current}
+                    if previous and previous.get(key) != current.get(key)  # the first poll has no changes
                 ]
                 previous = current
                 history.succeeded.append(now)
@@ -221,7 +223,7 @@ def pod_states(pods: Iterable[Pod]) -> frozenset[AppPod]:
 
 
 def pod_poller(context: ExperimentContext, namespace: str, selector: str) -> Poller:
-    """Return a poller for the pods that match a label selector. Its subject is `pods/SELECTOR`."""
+    """Return a poller for the pods that match a label selector. Its key is `pods/SELECTOR`."""
     pods = CachedList(context.rest, resource_path("pods", namespace), Pod, {"labelSelector": selector})
     return Poller(pod_poller_name(selector), lambda: {f"pods/{selector}": pod_states(pods.read())})
 

@@ -39,7 +39,7 @@ class Scaling(Enum):
 class OutsideChange(msgspec.Struct, frozen=True, kw_only=True):
     """A field that somebody else has changed. Only replica counts are kept, because other values may be secret."""
 
-    subject: str  # "Deployment shop/web"
+    reference: str = msgspec.field(name="subject")  # "Deployment shop/web"
     field: Field
     managers: tuple[str, ...] = ()  # Kubernetes does not record who removes a field
     replicas: tuple[int, int] | None = None
@@ -50,10 +50,10 @@ class OutsideChange(msgspec.Struct, frozen=True, kw_only=True):
 
     def __str__(self) -> str:
         if self.field == _UID:
-            return f"somebody deleted {self.subject}"
+            return f"somebody deleted {self.reference}"
         who = f"field manager {', '.join(self.managers)}" if self.managers else "somebody"
         counts = f" from {self.replicas[0]} to {self.replicas[1]}" if self.replicas else ""
-        return f"{who} changed {'.'.join(self.field)} of {self.subject}{counts}"
+        return f"{who} changed {'.'.join(self.field)} of {self.reference}{counts}"
 
     @property
     def is_autoscaling(self) -> bool:
@@ -66,7 +66,7 @@ class OutsideChange(msgspec.Struct, frozen=True, kw_only=True):
         old, new = self.replicas or (0, 0)
         if new > old:
             return Scaling.UP
-        return Scaling.DOWN if new >= 2 and self.is_autoscaling and self.subject.startswith("Deployment ") else None
+        return Scaling.DOWN if new >= 2 and self.is_autoscaling and self.reference.startswith("Deployment ") else None
 
 
 def between(old: Manifest, new: Manifest, watched: Collection[Field], *, was_writing: bool) -> list[OutsideChange]:
@@ -108,7 +108,7 @@ def between(old: Manifest, new: Manifest, watched: Collection[Field], *, was_wri
             is_scaled = field == REPLICAS and field in differing and None not in values
             changes.append(
                 OutsideChange(
-                    subject=_subject(new),
+                    reference=_reference(new),
                     field=field,
                     managers=tuple(
                         sorted((managers or {entry.get("manager", "") for entry in new_writes}) - own_managers)
@@ -125,7 +125,7 @@ def _write(entry: field_managers.Entry) -> tuple[Any, ...]:
     return tuple(map(entry.get, ("manager", "operation", "subresource", "time")))
 
 
-def _subject(manifest: Manifest) -> str:
+def _reference(manifest: Manifest) -> str:
     metadata = manifest["metadata"]
     return f"{manifest.get('kind', '')} {'/'.join(filter(None, map(metadata.get, ('namespace', 'name'))))}"
 
@@ -199,7 +199,7 @@ class ChangeWatcher:
         changes = []
         # A different or missing UID means that the object was deleted. That counts only if its whole spec is watched.
         if old and SPEC in self._watched[path] and value_at(new, _UID) != value_at(old, _UID):
-            changes = [OutsideChange(subject=_subject(old), field=_UID)]
+            changes = [OutsideChange(reference=_reference(old), field=_UID)]
         elif old and new:
             changes = between(old, new, self._watched[path], was_writing=self._own_writes.until >= previously_read)
         for change in changes:

@@ -39,7 +39,7 @@ class Interference(msgspec.Struct, frozen=True):
 
     text: str  # with the object, the field and the field manager
     influence: Influence
-    subject: str = ""  # the object that was edited: "Deployment shop/web"
+    reference: str = msgspec.field(default="", name="subject")  # the object that was edited: "Deployment shop/web"
 
 
 class SetAside(msgspec.Struct, frozen=True):

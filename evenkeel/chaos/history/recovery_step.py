@@ -14,7 +14,9 @@ class RecoveryStep(msgspec.Struct, frozen=True):
     at: float | None  # None if it was not observed
     event: str  # the same in every run, such as "takeover"; never the name of a pod or node
     description: str
-    subject: str = ""  # the component, if the event can happen to several: "kube-scheduler"
+    component: str = msgspec.field(
+        default="", name="subject"
+    )  # the component, if the event can happen to several: "kube-scheduler"
     node: str = ""
     poller: str = ""
     """The name of the poller that shows a required step, such as "pods". It is empty for an optional step."""

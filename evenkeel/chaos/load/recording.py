@@ -129,7 +129,7 @@ class LoadRecording(msgspec.Struct, kw_only=True, tag_field="of", tag="load"):
     ready_in_prometheus: Series | None = None  # its Ready pods, with times on the monotonic clock
 
     @property
-    def subject(self) -> ServiceRecording:
+    def service(self) -> ServiceRecording:
         """Return the recording of the service under test."""
         return self.tracks[0]
 

@@ -22,7 +22,7 @@ SKIPPED = "window-skipped"  # the name of the value and the figure with the seco
 
 
 @contextmanager
-def shortened(context: LoadContext, subject: SampledDeployment) -> Iterator[float]:
+def shortened(context: LoadContext, service: SampledDeployment) -> Iterator[float]:
     """Shorten the window during a `with` statement, and yield the seconds that this saves. Raises `RestError`.
 
     The result is 0 if the window is short already, or if the cluster is not an environment installed on kind.
@@ -31,8 +31,8 @@ def shortened(context: LoadContext, subject: SampledDeployment) -> Iterator[floa
     if real_s <= SHORT_WINDOW_S or not on_kind.applies(context.settings.cluster, context.settings.environment):
         yield 0
         return
-    path = subject.scaler_path
-    description = f"restore the scale-down window of {subject}"
+    path = service.scaler_path
+    description = f"restore the scale-down window of {service}"
     context.record_rollback(rollback(restore_window, description, context.cluster, {"path": path, "seconds": real_s}))
     _set_window(context.rest, path, SHORT_WINDOW_S)
     yield real_s - SHORT_WINDOW_S

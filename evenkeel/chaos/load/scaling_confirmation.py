@@ -37,12 +37,12 @@ UNREACHABLE = "named_prometheus_unreachable"
 NOT_CONFIRMED = "no Prometheus with kube-state-metrics or the kubelets' probe metrics confirmed this"
 
 
-def wait_for_removed_pods(context: LoadContext, subject: SampledDeployment) -> None:
+def wait_for_removed_pods(context: LoadContext, service: SampledDeployment) -> None:
     """Wait until the removed pods have been gone for long enough that Prometheus no longer counts them.
 
     Prometheus counts a removed pod as Ready until the pod has missed several readiness probes.
     """
-    samples = context.samplers[subject.deployment].samples
+    samples = context.samplers[service.deployment].samples
     lag_s = SCRAPE_LAG_S + FAILURE_THRESHOLD * context.scaling.readiness_period_s
 
     def are_forgotten() -> bool:
@@ -53,7 +53,7 @@ def wait_for_removed_pods(context: LoadContext, subject: SampledDeployment) -> N
     wait_until(are_forgotten, lag_s + MAX_SHUTDOWN_S)
 
 
-def record(context: LoadContext, subject: SampledDeployment, peak_start: float) -> None:
+def record(context: LoadContext, service: SampledDeployment, peak_start: float) -> None:
     """Store in the context how many pods were Ready over time according to Prometheus, if it has that data.
 
     `peak_start` is the monotonic time at which the peak load began.
@@ -65,9 +65,9 @@ def record(context: LoadContext, subject: SampledDeployment, peak_start: float) 
         # `now` and `peak_at` are Unix times on Prometheus' clock. The result is converted back to the monotonic clock.
         now = prometheus.clock().ahead_s + clock.unix_time()
         peak_at = now - (clock.now() - peak_start)
-        pods = _ready_pods(prometheus, _facts(context, subject), peak_at - LOOKBACK_S, now)
+        pods = _ready_pods(prometheus, _facts(context, service), peak_at - LOOKBACK_S, now)
     except (PrometheusError, RestError) as error:
-        logger.warning("the scaling of %s/%s is not confirmed: %s", subject.namespace, subject.deployment, error)
+        logger.warning("the scaling of %s/%s is not confirmed: %s", service.namespace, service.deployment, error)
         if isinstance(error, PrometheusError) and named_url(context.settings, context.profile):
             context.values[UNREACHABLE] = 1
         return
@@ -75,12 +75,12 @@ def record(context: LoadContext, subject: SampledDeployment, peak_start: float) 
         context.ready_in_prometheus = replace(pods, times=[at - peak_at + peak_start for at in pods.times])
 
 
-def _facts(context: LoadContext, subject: SampledDeployment) -> own_series.ClusterFacts:
+def _facts(context: LoadContext, service: SampledDeployment) -> own_series.ClusterFacts:
     return own_series.ClusterFacts(
-        workloads=[(subject.namespace, subject.deployment, "Deployment")],
-        pods=context.rest.items(resource_path("pods", subject.namespace), Pod),
+        workloads=[(service.namespace, service.deployment, "Deployment")],
+        pods=context.rest.items(resource_path("pods", service.namespace), Pod),
         nodes=None if context.cluster.confined_to else context.rest.items("/api/v1/nodes", Node),
-        former_pods={pod.name for sample in context.samplers[subject.deployment].samples for pod in sample.pods},
+        former_pods={pod.name for sample in context.samplers[service.deployment].samples for pod in sample.pods},
     )
 
 

@@ -2,7 +2,7 @@
 
 Locust's users are increased until the autoscaler scales up, and are reduced again once the new pods serve requests.
 
-The `subject` is the Deployment under load. Its `usage` is the CPU usage of a pod as a multiple of the autoscaler's
+The `service` is the Deployment under load. Its `usage` is the CPU usage of a pod as a multiple of the autoscaler's
 target, so 1.0 is exactly on target. `context.values` has the measurements that the evaluation reads later.
 """
 
@@ -67,15 +67,15 @@ class Surge:
         NotApplicableError: The Deployment's autoscaler can't be driven by requests.
     """
 
-    def __init__(self, context: LoadContext, subject: SampledDeployment, latency_target_s: float) -> None:
+    def __init__(self, context: LoadContext, service: SampledDeployment, latency_target_s: float) -> None:
         self._context = context
-        self._subject = subject
+        self._service = service
         self._latency_target_s = latency_target_s
-        scaler = context.rest.get(subject.scaler_path, HorizontalPodAutoscaler)
-        self._deployment = context.rest.get(subject.deployment_path, Deployment)
+        scaler = context.rest.get(service.scaler_path, HorizontalPodAutoscaler)
+        self._deployment = context.rest.get(service.deployment_path, Deployment)
         self._targets = dict(cpu_targets(scaler, self._deployment.spec.template.spec))
         self._minimum = scaler.min_replicas
-        self._samples = context.samplers[subject.deployment].samples
+        self._samples = context.samplers[service.deployment].samples
         if reason := unsupported_reason(scaler, self._deployment.spec.template.spec):
             raise NotApplicableError(reason)
 
@@ -88,16 +88,16 @@ class Surge:
         """
         context = self._context
         locust, peak_start = self._reach_target()
-        progress.report(f"watching {self._subject} scale up")
+        progress.report(f"watching {self._service} scale up")
         context.values["hold_s"] = self._hold(locust, peak_start) - peak_start
         locust.set_users(self._remaining_users(locust))
-        progress.report(f"watching {self._subject} scale down")
+        progress.report(f"watching {self._service} scale down")
         context.values[scale_down_window.SKIPPED] = self._wait_for_minimum()
         # Usage times Ready pods is the number of pods that the remaining load needs. If that exceeds the minimum, the
         # autoscaler is right not to scale down, and the test can't judge it.
         if self._has_scaled() and (self._usage() or 0.0) * self._latest().ready > self._minimum:
             raise LoadTestError(
-                f"{self._subject} stays above its minimum with only {locust.level}; "
+                f"{self._service} stays above its minimum with only {locust.level}; "
                 "choose a cheaper request, give the user a wait_time, or raise the CPU requests"
             )
         return peak_start
@@ -142,17 +142,17 @@ class Surge:
 
     def _wait_until_idle(self) -> None:
         """Wait until the CPU usage is low, the Deployment is at its minimum, and the removed pods are gone."""
-        progress.report(f"waiting until {self._subject} is idle")
+        progress.report(f"waiting until {self._service} is idle")
         # A timeout is ignored. If the metrics are missing, the test goes on and shows that the autoscaler does not
         # react.
         _wait(lambda: (usage := self._usage()) is not None and usage < TOLERATED_USAGE, 2 * self._decision_s)
         if self._has_scaled():  # because its pods were starting, or because another autoscaler was tested
             self._wait_for_minimum()
-        scaling_confirmation.wait_for_removed_pods(self._context, self._subject)
+        scaling_confirmation.wait_for_removed_pods(self._context, self._service)
 
     def _start(self, traffic: LoadTraffic) -> RunningTraffic:
         """Start `traffic` with one user, and wait until its requests succeed. Raises `LoadTestError` otherwise."""
-        locust = self._context.start_traffic(self._subject.deployment, traffic)
+        locust = self._context.start_traffic(self._service.deployment, traffic)
 
         def works() -> bool:
             return len(locust.seconds()) >= WARMUP_S and (recent := _recent(locust)).ok > 0 and not recent.failed
@@ -160,7 +160,7 @@ class Surge:
         if not _wait(works, START_TIMEOUT_S):
             locust.stop()
             problem = locust.failure or ", ".join(sum_stats(locust.seconds()).errors) or "none has ended"
-            raise LoadTestError(f"requests to {self._subject} fail without load ({problem}); check the {traffic.user}")
+            raise LoadTestError(f"requests to {self._service} fail without load ({problem}); check the {traffic.user}")
         return locust
 
     def _add_users(self, locust: RunningTraffic) -> float | None:
@@ -169,11 +169,11 @@ class Surge:
         Return the monotonic time of the last step, or None if Locust can't produce that much load.
         """
         if self._has_scaled():
-            raise LoadTestError(f"{self._subject} is above its minimum without load; raise its CPU requests")
+            raise LoadTestError(f"{self._service} is above its minimum without load; raise its CPU requests")
         users: int | None = self._first_users(locust)
         while users is not None:
             locust.set_users(users)
-            progress.report(f"loading {self._subject} with {locust.level}")
+            progress.report(f"loading {self._service} with {locust.level}")
             raised_at = clock.now()
             usage = self._wait_for_decision()
             generator_cores = fmean(second.cpu for second in locust.seconds()[-WARMUP_S:])
@@ -256,7 +256,7 @@ class Surge:
         Return the seconds that were saved by shortening the scale-down window.
         """
         scaling, since = self._context.scaling, clock.now()
-        with scale_down_window.shortened(self._context, self._subject) as skipped_s:
+        with scale_down_window.shortened(self._context, self._service) as skipped_s:
             within_s = total_s(scaling.until_decision(scaling.down, STEPS)) - skipped_s + SETTLED_S
             _wait(lambda: has_settled(self._samples, since, self._minimum), min(within_s, MAX_DURATION_S))
         return skipped_s
@@ -269,7 +269,7 @@ class Surge:
         ready = {pod.name for pod in self._latest().pods if pod.ready and not pod.terminating}
         pods = []
         with suppress(RestError):
-            path = resource_path("metrics.k8s.io/v1beta1/pods", self._subject.namespace)
+            path = resource_path("metrics.k8s.io/v1beta1/pods", self._service.namespace)
             pods = [pod for pod in self._context.rest.items(path, _TimedPodMetrics) if pod.name in ready]
         if not pods or any(pod.measured_since < since for pod in pods):
             return None

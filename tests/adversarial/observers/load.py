@@ -26,7 +26,7 @@ def record_traffic(folder: Path, disrupt: Callable[[RunningTraffic], None], hold
         locust.wait()
     unused = cast("Any", None)
     context = LoadContext(unused, unused, unused, unused, unused, "", "", folder, traffic={"subject": locust})
-    return context.stop().subject
+    return context.stop().service
 
 
 def traffic_second(t: int, *, sent: int = 50, took_s: float = 0.02) -> TrafficStats:

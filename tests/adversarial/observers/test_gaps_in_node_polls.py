@@ -50,5 +50,5 @@ def test_passes_when_polls_have_a_short_gap() -> None:
 
 
 def test_observed_violation_fails_despite_missing_polls() -> None:
-    down = [Change(at=12.0, subject=f"node/worker-{n}", old="Ready", new="not Ready") for n in (1, 2)]
+    down = [Change(at=12.0, key=f"node/worker-{n}", old="Ready", new="not Ready") for n in (1, 2)]
     assert rolling_reboot_check(*(at for at in ALL_POLL_TIMES if at <= 12), changes=down).verdict == "fail"

@@ -171,7 +171,7 @@ def restart_change(at: float, pod: str, old: int | None, new: int | None) -> Cha
     def state(restarts: int | None) -> StaticPod | None:
         return None if restarts is None else StaticPod(restarts, True)
 
-    return Change(at=at, subject=f"static/{pod}", old=state(old), new=state(new))
+    return Change(at=at, key=f"static/{pod}", old=state(old), new=state(new))
 
 
 VICTIM_PODS = {"kube-apiserver-master-1"}
@@ -207,7 +207,7 @@ def test_recreated_mirror_pod_is_not_a_restart() -> None:
 
 
 def test_only_a_leader_that_lost_its_lease_may_restart() -> None:
-    lost = Change(at=12, subject="lease/kube-scheduler", old=("master-1_uid", 3), new=("master-2_uid", 4))
+    lost = Change(at=12, key="lease/kube-scheduler", old=("master-1_uid", 3), new=("master-2_uid", 4))
     leader, follower = "kube-scheduler-master-1", "kube-scheduler-master-3"
     check = coupled_restarts.evaluate(
         [lost, restart_change(13, leader, 0, 1)], VICTIM_PODS, injected=10, history=POLL_HISTORY

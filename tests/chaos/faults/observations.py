@@ -21,7 +21,7 @@ CONTEXT = cast(
 
 
 def change(at: float, subject: str, old: Any, new: Any) -> Change:
-    return Change(at=at, subject=subject, old=old, new=new)
+    return Change(at=at, key=subject, old=old, new=new)
 
 
 def observation_of(changes: Sequence[Change], injected: float, victim: Victim = CONTROL_PLANE_NODE) -> Observation:
@@ -31,7 +31,7 @@ def observation_of(changes: Sequence[Change], injected: float, victim: Victim = 
 def required_steps(fault: Fault, observation: Observation) -> dict[str, float | None]:
     """Return the seconds that each required recovery step took, by its name and subject; None if it was not seen."""
     return {
-        f"{step.name} {step.subject}".strip(): None
+        f"{step.name} {step.component}".strip(): None
         if step.at is None
         else round(step.at - (observation.injected if step.since is None else step.since), 6)
         for step in recovery_steps(fault.observers, observation)

@@ -60,7 +60,7 @@ def context(pair: BalancerPair) -> ExperimentContext:
 
 
 def vip_change(at: float, old: tuple[str, ...], new: tuple[str, ...]) -> Change:
-    return Change(at=at, subject="balanced-address", old=old, new=new)
+    return Change(at=at, key="balanced-address", old=old, new=new)
 
 
 @pytest.mark.parametrize("target", ["machine", "process"])

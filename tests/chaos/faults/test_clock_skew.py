@@ -43,7 +43,7 @@ def test_every_target_has_its_skew() -> None:
 
 
 def test_a_takeover_for_a_wrong_clock_alone_is_a_failure() -> None:
-    takeover: list[Any] = [Change(at=5.0, subject="lease/kube-scheduler", old=("master-1_a", 1), new=("master-2_b", 2))]
+    takeover: list[Any] = [Change(at=5.0, key="lease/kube-scheduler", old=("master-1_a", 1), new=("master-2_b", 2))]
     assert [c.verdict for c in check_no_takeover(observation_of(takeover, 1.0, LEADER))] == ["fail"]
     assert [c.verdict for c in check_no_takeover(observation_of(takeover, 6.0, LEADER))] == ["pass"]
 

@@ -55,7 +55,7 @@ def test_ejection_is_unknown_when_the_prober_ended_early() -> None:
 
 def responding_pods(*polls: tuple[float, str]) -> list[Change]:
     return [
-        Change(at=at, subject=RESPONDING_PODS_OBSERVATION_KEY, old=None, new=frozenset(names.split()))
+        Change(at=at, key=RESPONDING_PODS_OBSERVATION_KEY, old=None, new=frozenset(names.split()))
         for at, names in polls
     ]
 

@@ -80,7 +80,7 @@ def test_check_is_unknown_when_no_pod_responded() -> None:
 
 def changes(*states: tuple[str, str]) -> list[Change]:
     return [
-        Change(at=at, subject=SERVICE_OBSERVATION_KEY, old=None, new=service_poll)
+        Change(at=at, key=SERVICE_OBSERVATION_KEY, old=None, new=service_poll)
         for at, service_poll in timed_polls(*states)
     ]
 

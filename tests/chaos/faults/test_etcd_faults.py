@@ -135,9 +135,7 @@ def test_faults_that_stop_api_writes_declare_a_total_loss(fault: EtcdQuorumLoss 
 
 
 def leader_change(at: float, old: tuple[int, int], new: tuple[int, int]) -> Change:
-    return Change(
-        at=at, subject=members.LEADER_OBSERVATION_KEY, old=members.LeaderTerm(*old), new=members.LeaderTerm(*new)
-    )
+    return Change(at=at, key=members.LEADER_OBSERVATION_KEY, old=members.LeaderTerm(*old), new=members.LeaderTerm(*new))
 
 
 @pytest.mark.parametrize("elected", [3, 2], ids=["another", "the one that was killed, back already"])

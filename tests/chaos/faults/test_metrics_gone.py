@@ -33,7 +33,7 @@ VICTIM = Victim(
 
 
 def change(at: float, subject: str, new: Any) -> Change:
-    return Change(at=at, subject=subject, old=None, new=new)
+    return Change(at=at, key=subject, old=None, new=new)
 
 
 def scaling_changes(*states: tuple[int, str]) -> list[Change]:

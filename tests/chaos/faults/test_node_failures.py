@@ -43,7 +43,7 @@ def restarted(pod: AppPod) -> AppPod:
 def pod_changes(*states: set[AppPod]) -> list[Change]:
     """Return the changes between consecutive sets of pods, one per second from 1.0."""
     return [
-        Change(at=float(n), subject="pods/web", old=frozenset(old), new=frozenset(new))
+        Change(at=float(n), key="pods/web", old=frozenset(old), new=frozenset(new))
         for n, (old, new) in enumerate(pairwise(states), 1)
     ]
 

@@ -82,7 +82,7 @@ def rollout_state(
 def rollout_changes(*states: RolloutState) -> list[Change]:
     """Return one change of the rollout state per second, from 1.0. The tests inject the fault at 0.5."""
     return [
-        Change(at=float(n), subject="revisions/web", old=old, new=new)
+        Change(at=float(n), key="revisions/web", old=old, new=new)
         for n, (old, new) in enumerate(zip([rollout_state(4, 4, wanted=False), *states], states, strict=False), 1)
     ]
 
@@ -172,7 +172,7 @@ def test_bad_revision_must_stall_within_max_surge(new_pods: str, verdict: str) -
 
 @pytest.mark.parametrize(("served", "verdict"), [({"a", "b"}, "pass"), ({"a", "b1"}, "fail")])
 def test_a_bad_pod_among_the_endpoints_is_found(served: set[str], verdict: str) -> None:
-    changes = [*BAD, Change(at=3.0, subject="endpoints/web", old=frozenset("a"), new=frozenset(served))]
+    changes = [*BAD, Change(at=3.0, key="endpoints/web", old=frozenset("a"), new=frozenset(served))]
     assert revisions.check_no_traffic(observation_of(changes, 0.5)).verdict == verdict
 
 

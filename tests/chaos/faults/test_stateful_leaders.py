@@ -64,7 +64,7 @@ def test_all_members_were_killed_when_none_is_left() -> None:
 
 
 def leader_change(at: float, old: str, new: str) -> Change:
-    return Change(at=at, subject="leader/redis", old=old, new=new)
+    return Change(at=at, key="leader/redis", old=old, new=new)
 
 
 def test_name_of_the_killed_leader_alone_is_not_a_new_leader() -> None:
@@ -76,7 +76,7 @@ def test_name_of_the_killed_leader_alone_is_not_a_new_leader() -> None:
 def test_recreated_leader_leads_again_once_its_pod_is_ready() -> None:
     def pods(at: float, uid: str, *, ready: bool) -> Change:
         now = AppPod(uid=uid, name="redis-0", node="worker-1", ready=ready)
-        return Change(at=at, subject="pods/app.kubernetes.io/name=redis", old=(), new=(now,))
+        return Change(at=at, key="pods/app.kubernetes.io/name=redis", old=(), new=(now,))
 
     history = [
         leader_change(2.0, "", "redis-0"),
@@ -94,7 +94,7 @@ def test_recreated_leader_that_is_ready_before_it_leads_has_taken_over_only_then
     recreated = AppPod(uid="b", name="redis-0", node="worker-1", ready=True)
     changes = [
         leader_change(10.5, "redis-0", ""),
-        Change(at=12.0, subject="pods/app.kubernetes.io/name=redis", old=(), new=(recreated,)),
+        Change(at=12.0, key="pods/app.kubernetes.io/name=redis", old=(), new=(recreated,)),
         leader_change(30.0, "", "redis-0"),
     ]
     takeover = new_leader(observation_of(changes, 10.0, LEADER))

@@ -112,7 +112,7 @@ def test_the_users_autoscaler_may_lose_only_requests_that_an_accepted_weakness_e
 ) -> None:
     recording = load_recording("autoscaling")
     recording.values |= values
-    track, (start, _) = recording.subject, recording.span
+    track, (start, _) = recording.service, recording.span
     track.seconds = [replace(second, failed=int(second.t - start == failed_at_s)) for second in track.seconds]
     result = judged(recording, "autoscaling", "probes")
     monkeypatch.setattr(runner, "run", lambda *_: result)

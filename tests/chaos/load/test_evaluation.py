@@ -130,9 +130,9 @@ def test_latency_recovers_after_the_last_bad_second_of_the_peak(
     bad_second: int, recovered_s: float | None, change: dict[str, object]
 ) -> None:
     recording = load_recording("autoscaling")
-    recording.subject.seconds = [
+    recording.service.seconds = [
         msgspec.structs.replace(second, **change) if second.t == recording.span[0] + bad_second else second
-        for second in recording.subject.seconds
+        for second in recording.service.seconds
     ]
     assert metrics_by_name(recording, "autoscaling")["latency-back"].value == recovered_s
 
@@ -187,20 +187,20 @@ def test_new_pods_that_do_not_stay_ready_fail() -> None:
 
 def test_latency_that_stays_high_fails() -> None:
     slow = load_recording("autoscaling")
-    for second in slow.subject.seconds:
+    for second in slow.service.seconds:
         second.latency = {180: second.ok}  # 6.5 s
     assert metrics_by_name(slow, "autoscaling")["latency-back"].never_happened
 
 
 def test_request_lost_during_scale_down_fails_only_that_control() -> None:
     lossy = load_recording("autoscaling")
-    lossy.subject.seconds[-10].failed = 1
+    lossy.service.seconds[-10].failed = 1
     errors = {f.control: f.verdict for f in evaluate_metrics(lossy, "autoscaling") if f.name == "error-ratio"}
     assert errors == {"ELA-01": "pass", "ELA-02": "fail"}
 
 
 def test_flapping_replica_count_fails() -> None:
-    last = load_recording("autoscaling").subject.workload_samples[-1].at
+    last = load_recording("autoscaling").service.workload_samples[-1].at
 
     def flap(sample: WorkloadSample) -> WorkloadSample:
         late = last - sample.at < 30
@@ -313,7 +313,7 @@ def test_empty_recording_never_passes() -> None:
 def test_failures_count_only_if_the_generator_kept_up() -> None:
     recording = load_recording("manual-scaling-careless")
     assert judged(recording, "manual-scaling").verdict == "fail"
-    for second in recording.subject.seconds:
+    for second in recording.service.seconds:
         second.timer_lag_s = 1.0
     assert judged(recording, "manual-scaling").verdict == "unknown"
 
@@ -321,6 +321,6 @@ def test_failures_count_only_if_the_generator_kept_up() -> None:
 def test_failures_that_the_policy_of_the_run_accepted_do_not_pass_by_another() -> None:
     recording = load_recording("autoscaling")
     recording.values["ready-too-early"] = 1
-    next(second for second in recording.subject.seconds if second.t == recording.span[0] + 27).failed = 1
+    next(second for second in recording.service.seconds if second.t == recording.span[0] + 27).failed = 1
     history = history_of(recording, "autoscaling")
     assert [judge(history, policy).verdict for policy in (history.policy, Profile())] == ["pass", "unknown"]

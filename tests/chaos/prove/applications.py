@@ -57,8 +57,8 @@ def application(*services: Service, calls: str = "", **fields: Any) -> Applicati
 
 def plan(planned: Application, *kinds: FaultKind, **constraints: Any) -> Plan:
     """Return the plan for the subjects of these kinds, or for all."""
-    subjects = [subject for subject in planned.subjects() if not kinds or subject.kind in kinds]
-    return make_plan(planned, subjects, Constraints(**constraints))
+    tests = [test for test in planned.tests() if not kinds or test.kind in kinds]
+    return make_plan(planned, tests, Constraints(**constraints))
 
 
 def targets(made: Plan, kind: FaultKind) -> list[str]:

@@ -75,7 +75,7 @@ def test_a_weakness_that_repeats_alone_is_named_once_and_fails_its_faults_and_th
     assert [planned.targets for planned in run.faults] == [(API, WEB), (WEB,)]
     assert (kinds(run), run.exit_code) == (([WeaknessKind.FAILED_REQUESTS], []), 1)
     assert [experiment.verdict for experiment in run.findings.experiments] == [Verdict.FAIL, Verdict.FAIL]
-    verdicts = {subject.service: tested.verdict for subject, tested in run.findings.tested.items()}
+    verdicts = {test.service: tested.verdict for test, tested in run.findings.tested.items()}
     assert verdicts == {API: Verdict.PASS, WEB: Verdict.FAIL}
 
 
@@ -298,9 +298,9 @@ def test_one_fault_of_a_required_scenario_and_its_repetition_are_outside_the_tim
 
     def planned(**constraints: Any) -> list[object]:
         limits = Constraints(seconds=0, required=[Scenario.NODE], **constraints)
-        return [planned_fault.kind for planned_fault in make_plan(shop, shop.subjects(), limits).faults]
+        return [planned_fault.kind for planned_fault in make_plan(shop, shop.tests(), limits).faults]
 
-    assert planned(due=[Scenario.NODE]) == planned(first=shop.subjects()) == [Scenario.NODE]
+    assert planned(due=[Scenario.NODE]) == planned(first=shop.tests()) == [Scenario.NODE]
     assert planned() == []
 
 
@@ -379,7 +379,7 @@ def test_a_call_that_no_request_makes_is_not_tested(functional: bool, omission: 
     run = Rehearsal(shop, Stage.SILENT, Stage.SLOW, Stage.GONE)
     run.run(shows(requests(WEB, functional=functional), unused=[f"{WEB}={DB}"]))
     assert (len(run.faults), run.findings.tested, run.findings.calls) == (1, {}, {})
-    assert {untested.subject.stage: untested.omission for untested in run.untested}[Stage.SILENT] is omission
+    assert {untested.test.stage: untested.omission for untested in run.untested}[Stage.SILENT] is omission
 
 
 def test_a_worker_that_got_no_job_in_a_shared_fault_gets_a_fault_of_its_own() -> None:
@@ -436,10 +436,10 @@ def test_a_run_ends_and_accounts_for_every_subject_whatever_its_faults_show(seed
         )
         return recorded if chance.random() < 0.95 else None
 
-    most = (MAX_ATTEMPTS + 2) * len(shop.subjects())
+    most = (MAX_ATTEMPTS + 2) * len(shop.tests())
     run = Rehearsal(shop).run(record, time_for=most)
     assert len(run.faults) < most
-    assert {*run.findings.tested, *(untested.subject for untested in run.untested)} >= set(shop.subjects())
+    assert {*run.findings.tested, *(untested.test for untested in run.untested)} >= set(shop.tests())
     assert run.exit_code == (1 if run.findings.weaknesses.confirmed else 5)
 
 

@@ -57,7 +57,7 @@ def test_a_degraded_workload_prevents_a_pass_only_as_a_part_of_the_application(
     degraded = replace(service(OTHER) if has_service else worker(OTHER), degraded_reason="a pod is Pending")
     made = plan(application(service(WEB), degraded, calls=calls), Scenario.POD)
     assert targets(made, Scenario.POD) == [WEB]
-    assert [(left.subject.service, left.omission) for left in made.untested] == [(OTHER, omission)]
+    assert [(left.test.service, left.omission) for left in made.untested] == [(OTHER, omission)]
 
 
 @pytest.mark.parametrize(("deleted", "is_suspected"), [(2, False), (inf, True)], ids=["deployed", "scaled up"])

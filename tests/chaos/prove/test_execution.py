@@ -241,7 +241,7 @@ def test_the_services_of_a_journey_that_nothing_cures_get_no_further_fault() -> 
     assert (recorded.incurable, traffic.given_up) == (["buy"], {"buy"})
     with pytest.raises(UnmeasuredError) as error:
         running.run(SHOP, KILL, SETTINGS)
-    assert {subject.service for subject in error.value.subjects} == {WEB, DB}
+    assert {test.service for test in error.value.tests} == {WEB, DB}
 
 
 def test_a_journey_whose_check_fails_without_any_fault_is_refused() -> None:
@@ -263,7 +263,7 @@ def test_damage_that_shows_during_the_next_fault_is_traced_to_the_earlier_one() 
     late.note(SHOP, trial(earlier, healthy=-20), 0)
     after_kill(running)
     [sighting] = late.sightings(SHOP)
-    assert (sighting.subject, sighting.watch_s > 30) == (earlier.subjects[0], True)
+    assert (sighting.test, sighting.watch_s > 30) == (earlier.tests[0], True)
 
 
 @pytest.mark.usefixtures("restarted")

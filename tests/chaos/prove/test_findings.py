@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Basis, Effect, Matrix, Scenario
 from evenkeel.base.result.model import Experiment, Target, Verdict
-from evenkeel.base.result.plan import Subject
+from evenkeel.base.result.plan import PlannedTest
 from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.chaos.prove.plan.model import Application, PlannedFault, hits_nodes
 from tests.chaos.prove.applications import application, cell, outage, plan, service
@@ -36,11 +36,11 @@ def add(findings: Findings, shop: Application, fault: PlannedFault, result: Expe
 
 def after(shop: Application, scenario: Scenario, planned: str, result: Experiment) -> tuple[Findings, dict[str, Basis]]:
     findings = Findings()
-    subjects = tuple(Subject(name, scenario) for name in planned.split())
+    tests = tuple(PlannedTest(name, scenario) for name in planned.split())
     add(
         findings,
         shop,
-        PlannedFault(scenario, ("a",) if hits_nodes(scenario) else tuple(planned.split()), subjects),
+        PlannedFault(scenario, ("a",) if hits_nodes(scenario) else tuple(planned.split()), tests),
         result,
     )
     matrix = findings.with_measurements(Matrix(rows=[member.row for member in shop.services.values()]))
@@ -84,7 +84,7 @@ def test_a_bystander_that_exceeds_its_limit_gets_its_own_fault_and_is_no_pass() 
     findings, _ = after(
         shop, Scenario.NODE, "shop/db", experiment(probed("shop/db"), probed("shop/web", 30), hit=hit("shop/db"))
     )
-    web = Subject("shop/web", Scenario.NODE)
+    web = PlannedTest("shop/web", Scenario.NODE)
     assert findings.pending([]) == [web]
     own_fault = experiment(probed("shop/db"), probed("shop/web"), hit=hit("shop/web"))
     add(findings, shop, PlannedFault(Scenario.NODE, ("b",), (web,)), own_fault)
@@ -133,6 +133,6 @@ def test_a_caller_that_a_dependency_s_pod_kill_breaks_is_not_ok_later_because_it
         experiment(probed("shop/db"), broken("shop/web"), fault="F-01", hit=hit("shop/db")),
     )
     own = experiment(probed("shop/db"), probed("shop/web"), fault="F-01", hit=hit("shop/web"))
-    add(findings, shop, PlannedFault(Scenario.POD, ("shop/web",), (Subject("shop/web", Scenario.POD),)), own)
+    add(findings, shop, PlannedFault(Scenario.POD, ("shop/web",), (PlannedTest("shop/web", Scenario.POD),)), own)
     [web] = findings.with_measurements(Matrix(rows=[shop.services["shop/web"].row])).rows
     assert web.cells[0].effect is Effect.PART

@@ -281,7 +281,7 @@ def test_sessions_are_not_lost_while_their_store_is_only_away(status: int, kinds
 
 def test_a_container_with_one_process_gets_only_a_crash() -> None:
     shop = application(service(WEB, is_single_process=True), service(DB), is_whole=True)
-    assert [subject.service for subject in shop.subjects() if subject.stage is Stage.PROCESS] == [DB]
+    assert [test.service for test in shop.tests() if test.stage is Stage.PROCESS] == [DB]
 
 
 @pytest.mark.parametrize(("planned", "last"), [(LOST, "client.burst()"), (fault(Stage.CRASH, WEB), "fault.start()")])

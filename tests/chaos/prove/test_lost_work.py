@@ -58,10 +58,10 @@ def test_the_weakness_of_the_caller_lists_the_faults_on_the_dependency() -> None
 
 def test_an_accepted_weakness_of_the_caller_hides_no_other() -> None:
     caller, dependency = (Weakness(WeaknessKind.WORK_LOST, name, "", "") for name in (WEB, QUEUE))
-    [subject] = fault(Stage.CRASH, QUEUE).subjects
+    [test] = fault(Stage.CRASH, QUEUE).tests
     losses = Losses()
     losses.add(
-        Sighting(weakness=weakness, subject=subject, requests=journey(), accepted_without=QUEUE)
+        Sighting(weakness=weakness, test=test, requests=journey(), accepted_without=QUEUE)
         for weakness in (caller, dependency)
     )
     assert losses.explains(caller, dependency)

@@ -12,7 +12,7 @@ import pytest
 from evenkeel.base.result import plan as results
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.result.matrix import Effect, Row, Scenario
-from evenkeel.base.result.plan import Omission, Stage, Subject
+from evenkeel.base.result.plan import Omission, PlannedTest, Stage
 from evenkeel.base.timing.durations import parse_duration
 from evenkeel.chaos.prove.plan.durations import OVERHEAD_S
 from evenkeel.chaos.prove.plan.model import Aim
@@ -27,20 +27,20 @@ STORE_CALLS = (
 )
 
 
-def result(subject: Subject, day: int, verdict: Verdict = Verdict.PASS, revision: str = "1") -> results.Tested:
-    return results.Tested(subject=subject, at=f"2026-01-{day:02}T00:00:00.000Z", verdict=verdict, revision=revision)
+def result(test: PlannedTest, day: int, verdict: Verdict = Verdict.PASS, revision: str = "1") -> results.Tested:
+    return results.Tested(test=test, at=f"2026-01-{day:02}T00:00:00.000Z", verdict=verdict, revision=revision)
 
 
 def test_one_drain_tests_every_service_with_a_pod_on_the_node() -> None:
     made = plan(application(service("web", DRAIN, nodes="a b"), service("db", DRAIN, nodes="b c")), Scenario.DRAIN)
     assert targets(made, Scenario.DRAIN) == ["b"]
-    assert len(made.faults[0].subjects) == 2
+    assert len(made.faults[0].tests) == 2
 
 
 def test_a_service_that_would_only_stand_by_gets_its_own_fault() -> None:
     shop = application(service("web", DRAIN, nodes="a"), service("db", DRAIN, nodes="c"), calls="web>db")
-    drains = {fault.targets: fault.subjects for fault in plan(shop, Scenario.DRAIN).faults}
-    assert drains == {("a",): (Subject("web", Scenario.DRAIN),), ("c",): (Subject("db", Scenario.DRAIN),)}
+    drains = {fault.targets: fault.tests for fault in plan(shop, Scenario.DRAIN).faults}
+    assert drains == {("a",): (PlannedTest("web", Scenario.DRAIN),), ("c",): (PlannedTest("db", Scenario.DRAIN),)}
 
 
 def test_the_node_of_the_worst_case_is_hit_although_another_runs_more_services() -> None:
@@ -49,7 +49,7 @@ def test_the_node_of_the_worst_case_is_hit_although_another_runs_more_services()
     [fault] = [
         planned
         for planned in plan(application(web, *others)).faults
-        if Subject("web", Scenario.NODE) in planned.subjects
+        if PlannedTest("web", Scenario.NODE) in planned.tests
     ]
     assert fault.targets == ("c",)
 
@@ -125,7 +125,7 @@ def test_calls_share_a_fault_only_if_each_failure_has_one_cause(calls: str, coun
 
 def test_a_subject_that_must_be_alone_shares_no_fault() -> None:
     shop = application(*map(service, ("web", "api", "db")), calls="web>db api>db")
-    assert len(plan(shop, Stage.SILENT, alone={shop.calls[0].subject(Stage.SILENT)}).faults) == 2
+    assert len(plan(shop, Stage.SILENT, alone={shop.calls[0].test(Stage.SILENT)}).faults) == 2
 
 
 def test_the_store_needs_at_most_a_third_of_one_fault_per_subject() -> None:
@@ -136,7 +136,7 @@ def test_the_store_needs_at_most_a_third_of_one_fault_per_subject() -> None:
     made = plan(store)
     assert not made.untested
     assert len(targets(made, Stage.SILENT)) == 3  # checkout has three dependencies
-    assert 3 * len(made.faults) <= len(store.subjects())
+    assert 3 * len(made.faults) <= len(store.tests())
 
 
 @pytest.mark.parametrize("seed", range(30))
@@ -148,11 +148,11 @@ def test_every_subject_is_accounted_for_once_and_no_shared_fault_is_ambiguous(se
     shop = application(*services, calls=" ".join(calls))
     seconds = chance.uniform(60, 1500)
     made = plan(shop, seconds=seconds)
-    planned = [subject for fault in made.faults for subject in fault.subjects]
-    assert Counter([*planned, *(untested.subject for untested in made.untested)]) == Counter(shop.subjects())
+    planned = [test for fault in made.faults for test in fault.tests]
+    assert Counter([*planned, *(untested.test for untested in made.untested)]) == Counter(shop.tests())
     assert made.seconds <= seconds
     for fault in made.faults:
-        blocked = [shop.call(call_subject) for call_subject in fault.subjects if fault.kind is Stage.SILENT]
+        blocked = [shop.call(call_subject) for call_subject in fault.tests if fault.kind is Stage.SILENT]
         for first, second in permutations((target.partition("=")[0] for target in fault.targets), 2):
             assert second not in shop.needs(first, blocked=blocked)
 
@@ -177,8 +177,8 @@ def test_a_refused_service_does_not_keep_the_others_from_their_shared_fault() ->
 def test_what_no_fault_can_test_is_listed_with_the_reason() -> None:
     down = dataclasses.replace(service("down"), row=Row(name="down", down_reason="no pod is Ready"))
     made = plan(application(service("db", kind="Cluster"), service("job", kind="Job"), down))
-    assert [fault.subjects for fault in made.faults] == [(Subject("db", Scenario.POD),)]
-    assert {str(untested.subject): untested.omission for untested in made.untested} == {
+    assert [fault.tests for fault in made.faults] == [(PlannedTest("db", Scenario.POD),)]
+    assert {str(untested.test): untested.omission for untested in made.untested} == {
         **dict.fromkeys(["db rollout", "job pod", "job rollout"], Omission.UNSUPPORTED),
         **dict.fromkeys(["down pod", "down rollout"], Omission.REFUSED),
     }
@@ -191,14 +191,14 @@ def test_rollouts_come_first_and_uncertain_cells_before_certain_ones() -> None:
 
 
 def test_a_repetition_comes_before_all_else() -> None:
-    drain = Subject("web", Scenario.DRAIN)
-    assert plan(application(service("web", DRAIN)), first={drain}).faults[0].subjects == (drain,)
+    drain = PlannedTest("web", Scenario.DRAIN)
+    assert plan(application(service("web", DRAIN)), first={drain}).faults[0].tests == (drain,)
 
 
 @pytest.mark.parametrize("start_failed", [True, False], ids=["it failed", "it was not tested"])
 def test_a_later_run_too_learns_what_a_caller_serves_alone_before_it_judges_its_start(start_failed: bool) -> None:
     shop = application(service("web"), service("db"), calls="web>db")
-    silent, away = map(shop.calls[0].subject, (Stage.SILENT, Stage.AWAY_AT_START))
+    silent, away = map(shop.calls[0].test, (Stage.SILENT, Stage.AWAY_AT_START))
     earlier = {silent: result(silent, 1)} | ({away: result(away, 2, Verdict.FAIL)} if start_failed else {})
     made = plan(shop, Stage.SILENT, Stage.AWAY_AT_START, results=earlier)
     assert [fault.kind for fault in made.faults] == [Stage.SILENT, Stage.AWAY_AT_START]
@@ -247,10 +247,10 @@ def test_a_scenario_that_took_longer_than_estimated_is_estimated_longer() -> Non
 def test_a_later_run_takes_untested_cells_then_failed_ones_then_the_oldest() -> None:
     shop = application(service("web", POD, DRAIN, cell(Scenario.ROLLOUT), cell(Scenario.NODE)))
     earlier = [
-        result(Subject("web", Scenario.POD), 1),
-        result(Subject("web", Scenario.POD), 9),
-        result(Subject("web", Scenario.DRAIN), 5),
-        result(Subject("web", Scenario.ROLLOUT), 20, Verdict.FAIL),
+        result(PlannedTest("web", Scenario.POD), 1),
+        result(PlannedTest("web", Scenario.POD), 9),
+        result(PlannedTest("web", Scenario.DRAIN), 5),
+        result(PlannedTest("web", Scenario.ROLLOUT), 20, Verdict.FAIL),
     ]
     made = plan(shop, results=current_results(shop, earlier))
     assert [fault.scenario for fault in made.faults] == [Scenario.NODE, Scenario.ROLLOUT, Scenario.DRAIN, Scenario.POD]
@@ -259,11 +259,11 @@ def test_a_later_run_takes_untested_cells_then_failed_ones_then_the_oldest() -> 
 def test_a_result_expires_when_the_service_or_the_dependency_changes() -> None:
     shop = application(service("web", POD), service("db", POD, revision="2"), calls="web>db")
     earlier = [
-        result(Subject("web", Scenario.POD), 1),
-        result(Subject("db", Scenario.POD), 1),
-        result(Subject("web", dependency="db"), 1, revision="1+1"),
+        result(PlannedTest("web", Scenario.POD), 1),
+        result(PlannedTest("db", Scenario.POD), 1),
+        result(PlannedTest("web", dependency="db"), 1, revision="1+1"),
     ]
-    assert list(current_results(shop, earlier)) == [Subject("web", Scenario.POD)]
+    assert list(current_results(shop, earlier)) == [PlannedTest("web", Scenario.POD)]
 
 
 def test_durations_need_a_unit() -> None:

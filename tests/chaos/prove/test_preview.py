@@ -115,7 +115,7 @@ def test_a_refusal_for_one_workload_of_a_service_spares_the_other(namespace):
     namespace.deploy("stable", service="shop")
     run = namespace.planned("pod")
     assert hits(run) == [(Scenario.POD, "Deployment reference/stable")]
-    assert [untested.subject.workload for untested in run.plan.untested] == ["Deployment reference/canary"]
+    assert [untested.test.workload for untested in run.plan.untested] == ["Deployment reference/canary"]
 
 
 @pytest.mark.parametrize(
@@ -132,9 +132,9 @@ def test_nodes_are_disrupted_only_on_request(namespace, monkeypatch, columns, po
     namespace.deploy("shop")
     plan = namespace.planned(*columns, policy=policy).plan
     assert any(fault.hits_nodes for fault in plan.faults) == drains
-    left_out = {untested.subject.scenario for untested in plan.untested if untested.reason == scope.NODES_NOT_REQUESTED}
+    left_out = {untested.test.scenario for untested in plan.untested if untested.reason == scope.NODES_NOT_REQUESTED}
     assert left_out == (set() if drains else {Scenario.NODE, Scenario.DRAIN})
-    on_nodes = [untested for untested in plan.untested if hits_nodes(untested.subject.kind)]
+    on_nodes = [untested for untested in plan.untested if hits_nodes(untested.test.kind)]
     assert not untested_reason(on_nodes, named=bool(columns))
 
 
@@ -146,7 +146,7 @@ def test_a_dependency_in_another_namespace_is_never_hit(namespace):
     assert list(application.services) == application.nearest_first(["reference/shop"]) == ["reference/shop"]
     # This plan also has the faults that need access to the nodes, which the fake cluster lacks.
     constraints = planner.Constraints(unavailable=dict(scope.unrequested(run.settings, run.scope).items()))
-    plan = planner.make_plan(application, application.subjects(), constraints)
+    plan = planner.make_plan(application, application.tests(), constraints)
     assert {fault.kind for fault in plan.faults if "platform/db" in fault.targets[0]} == {
         Stage.SILENT,
         Stage.SLOW,
@@ -177,7 +177,7 @@ def test_what_cannot_be_undone_is_left_out_of_a_shared_fault(namespace, workload
     namespace.deploy("db", **workload)
     run = namespace.planned("pod", "rollout", accept_outage=accept_outage)
     assert hits(run) == [(Scenario.POD, "reference/shop"), (Scenario.ROLLOUT, "reference/shop")]
-    assert [(test.subject.service, test.omission) for test in run.plan.untested] == 2 * [
+    assert [(test.test.service, test.omission) for test in run.plan.untested] == 2 * [
         ("reference/db", Omission.REFUSED)
     ]
     assert all(named in test.reason and "--accept-outage" not in test.reason for test in run.plan.untested)
@@ -198,15 +198,15 @@ def test_a_caller_that_must_not_be_restarted_does_not_keep_the_others_from_being
     namespace.deploy("shop", calls="http://db")
     namespace.deploy("ledger", 1, calls="http://db")
     plan = namespace.planned("dependency", accept_outage=True).plan
-    assert [subject.service for fault in plan.faults for subject in fault.subjects] == ["reference/shop"]
-    [refused] = [test for test in plan.untested if test.subject.stage is Stage.AWAY_AT_START]
-    assert (refused.subject.service, refused.omission) == ("reference/ledger", Omission.REFUSED)
+    assert [subject.service for fault in plan.faults for subject in fault.tests] == ["reference/shop"]
+    [refused] = [test for test in plan.untested if test.test.stage is Stage.AWAY_AT_START]
+    assert (refused.test.service, refused.omission) == ("reference/ledger", Omission.REFUSED)
 
 
 def test_no_advice_asks_for_an_outage_that_would_not_permit_the_fault(namespace):
     namespace.deploy("db")
     namespace.deploy("ledger", 1, calls="http://db")
     untested = namespace.planned("dependency").plan.untested
-    [reason] = [test.reason for test in untested if test.subject.stage is Stage.AWAY_AT_START]
+    [reason] = [test.reason for test in untested if test.test.stage is Stage.AWAY_AT_START]
     assert "disposable_data" in reason
     assert "--accept-outage" not in reason

@@ -12,7 +12,7 @@ from typer.testing import CliRunner
 
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario
 from evenkeel.base.result.model import Experiment, Run, State, Verdict
-from evenkeel.base.result.plan import Omission, Subject, Untested
+from evenkeel.base.result.plan import Omission, PlannedTest, Untested
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.prove.judge.findings import Findings
@@ -35,7 +35,7 @@ from tests.report.measurements import ONE_THIRD, experiment, target
 
 UPGRADE = Cell(scenario=Scenario.UPGRADE, effect=Effect.OK)
 SHOP = application(service("shop/cart", cell(Scenario.POD), ONE_THIRD, UPGRADE))
-NODE_FAILURE = PlannedFault(Scenario.NODE, ("a",), (Subject("shop/cart", Scenario.NODE),))
+NODE_FAILURE = PlannedFault(Scenario.NODE, ("a",), (PlannedTest("shop/cart", Scenario.NODE),))
 
 
 def findings_of(result: Experiment) -> Findings:
@@ -81,10 +81,8 @@ def test_invalid_input_is_rejected_and_nothing_is_changed(
 
 
 def test_only_the_requested_scenarios_are_selected() -> None:
-    assert [subject.scenario for subject in Scope(service="shop/cart", columns=["node"]).subjects(SHOP)] == [
-        Scenario.NODE
-    ]
-    assert len(Scope(service="shop/cart").subjects(SHOP)) == 3
+    assert [test.scenario for test in Scope(service="shop/cart", columns=["node"]).tests(SHOP)] == [Scenario.NODE]
+    assert len(Scope(service="shop/cart").tests(SHOP)) == 3
     with pytest.raises(UsageError, match="choose from pod, rollout, node"):
         Scope(service="shop/cart", columns=["nodes"]).check(SHOP)
 
@@ -96,10 +94,10 @@ def test_a_scenario_that_was_not_requested_is_not_listed_as_untested(
     monkeypatch.setattr(Settings, "read_snapshot", lambda _: cluster)
     monkeypatch.setattr(health, "degraded", lambda *_: {})
     plan_run = PlanRun(Scope(service="shop/web", columns=["pod"]), settings, seconds=60)
-    requested, other = Subject("shop/web", Scenario.POD), Subject("shop/web", Scenario.ROLLOUT)
-    for subject in (requested, other):
-        plan_run.findings.give_up(subject, "it can show nothing")
-    assert [untested.subject for untested in plan_run.untested("")] == [requested]
+    requested, other = PlannedTest("shop/web", Scenario.POD), PlannedTest("shop/web", Scenario.ROLLOUT)
+    for test in (requested, other):
+        plan_run.findings.give_up(test, "it can show nothing")
+    assert [untested.test for untested in plan_run.untested("")] == [requested]
 
 
 def test_a_node_fault_probes_the_services_that_it_hits_first_and_all_others_too() -> None:
@@ -124,10 +122,10 @@ def test_a_confirmed_estimate_over_its_limit_explains_the_exit_code() -> None:
     assert (code, reason) == (1, "power-cut: an outage was longer than the policy allows")
 
 
-@pytest.mark.parametrize("planned", [NODE_FAILURE.subjects, ()], ids=["planned", "bystander"])
+@pytest.mark.parametrize("planned", [NODE_FAILURE.tests, ()], ids=["planned", "bystander"])
 @pytest.mark.parametrize(("allowed_s", "fails"), [(2, True), (4.5, False)])
 def test_a_cell_over_its_limit_fails_although_its_estimate_is_confirmed(
-    planned: tuple[Subject, ...], allowed_s: float, fails: bool
+    planned: tuple[PlannedTest, ...], allowed_s: float, fails: bool
 ) -> None:
     estimate = Cell(scenario=Scenario.NODE, fault="F-04", effect=Effect.OUT, seconds=4, allowed_s=allowed_s)
     result = experiment(target(4, budget_s=5))
@@ -161,7 +159,7 @@ def test_a_run_without_a_fault_proves_nothing() -> None:
     ],
 )
 def test_one_confirmed_cell_does_not_hide_one_that_was_refused(omission: Omission, named: bool, code: int) -> None:
-    untested = Untested(Subject("shop/cart", Scenario.DRAIN), omission, "")
+    untested = Untested(PlannedTest("shop/cart", Scenario.DRAIN), omission, "")
     assert exit_code(findings_of(experiment(target(50, 1 / 3))), untested, named=named) == code
 
 

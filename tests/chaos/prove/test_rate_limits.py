@@ -36,7 +36,7 @@ def test_a_rate_limit_leaves_a_service_untested_after_one_fault(periods):
     assert sum(WEB in planned.targets for planned in run.faults) == 1
     assert (run.findings.weaknesses.confirmed, run.findings.weaknesses.unconfirmed(), run.exit_code) == ([], [], 5)
     [untested] = run.untested
-    assert (untested.subject.service, untested.omission) == (WEB, Omission.NOT_MEASURED)
+    assert (untested.test.service, untested.omission) == (WEB, Omission.NOT_MEASURED)
     assert "status 429" in untested.reason
     assert "`rate`" in untested.reason
 
@@ -46,7 +46,7 @@ def test_no_fault_starts_on_a_service_whose_probe_is_held_back():
     executor = Executor(MagicMock(requests=lambda: [limited(WEB, 30, END), limited(API, 0, 5)]), MagicMock())
     with pytest.raises(UnmeasuredError, match="status 429") as refusal:
         executor._require_no_throttling(shop, fault(Scenario.POD, WEB, API))
-    assert [subject.service for subject in refusal.value.subjects] == [WEB]
+    assert [test.service for test in refusal.value.tests] == [WEB]
 
 
 def test_an_observation_keeps_a_refusal_only_where_no_other_pod_has_a_result():

@@ -36,9 +36,9 @@ EVIDENCE = "39 of 142 requests GET / (kept alive) failed (status 503), until 9 s
 
 
 def source(kind: WeaknessKind, of: FaultKind, evidence: str = EVIDENCE, **fields: Any) -> str:
-    [subject] = fault(of, f"{WEB}>{DB}" if PROCEDURES[of].hits in (Hits.CALL, Hits.DEPENDENCY) else WEB).subjects
-    weakness = Weakness(kind, WEB, subject.dependency, evidence)
-    return reproducers.source(SHOP, Sighting(weakness=weakness, subject=subject, **fields), Settings(context="kind"))
+    [test] = fault(of, f"{WEB}>{DB}" if PROCEDURES[of].hits in (Hits.CALL, Hits.DEPENDENCY) else WEB).tests
+    weakness = Weakness(kind, WEB, test.dependency, evidence)
+    return reproducers.source(SHOP, Sighting(weakness=weakness, test=test, **fields), Settings(context="kind"))
 
 
 def calls_of_chaos(tree: ast.AST) -> list[tuple[str, ast.Call]]:
@@ -177,7 +177,7 @@ def test_the_command_for_an_environment_creates_a_cluster_and_runs_only_that_tes
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     weakness = Weakness(WeaknessKind.CUT_AT_SHUTDOWN, WEB, "", EVIDENCE)
-    sighting = Sighting(weakness=weakness, subject=fault(Scenario.ROLLOUT, WEB).subjects[0], requests=PAGE)
+    sighting = Sighting(weakness=weakness, test=fault(Scenario.ROLLOUT, WEB).tests[0], requests=PAGE)
     settings = Settings(cluster="kind", context="kind-evenkeel", environment="staging", run_directory=str(tmp_path))
     file = tmp_path / reproducers.file_name(SHOP, weakness)
     file.parent.mkdir()

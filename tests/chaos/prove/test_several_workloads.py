@@ -49,7 +49,7 @@ def test_the_defect_of_a_canary_is_blamed_on_it_and_its_test_names_it() -> None:
     assert "Deployment web-canary" in describe_weakness(weakness, "shop/")
     assert 'app="deployment/shop/web-canary"' in weakness.test
     assert "def test_deployment_web_canary_ready_too_early(" in weakness.test
-    verdicts = {subject.workload: tested.verdict for subject, tested in run.findings.tested.items()}
+    verdicts = {test.workload: tested.verdict for test, tested in run.findings.tested.items()}
     assert verdicts == {STABLE: "pass", CANARY: "fail"}
 
 

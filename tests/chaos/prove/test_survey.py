@@ -40,7 +40,7 @@ def test_a_call_to_single_pods_is_tested_as_far_as_it_can_be(dependency: Service
     edges = [Edge("Deployment shop/web", "Deployment shop/db", Strength.HARD, "manifest")]
     made = plan(replace(shop, calls=find_calls(shop.services, written=edges, known=edges, measured=[])), *Stage)
     assert {fault.kind for fault in made.faults} == stages
-    assert {untested.subject.stage for untested in made.untested} == set(Stage) - stages - {
+    assert {untested.test.stage for untested in made.untested} == set(Stage) - stages - {
         Stage.RESTARTED,
         Stage.CRASH,
         Stage.PROCESS,
@@ -71,7 +71,7 @@ def test_a_service_that_was_observed_in_vain_is_not_tested_unless_its_calls_are_
     shop = applications.application(*map(applications.service, ("shop/web", "shop/db", "shop/seen")))
     observations = Observations([], [], unobserved=("Deployment shop/web", "Deployment shop/db"))
     [left_out] = unknown_calls(shop, observations, declared=["shop/db"])
-    assert (left_out.subject.service, left_out.omission) == ("shop/web", Omission.NOT_MEASURED)
+    assert (left_out.test.service, left_out.omission) == ("shop/web", Omission.NOT_MEASURED)
 
 
 @pytest.mark.parametrize("kind", ["Job", ""], ids=["of a Job", "without a controller"])

@@ -74,7 +74,7 @@ def test_a_connect_does_not_measure_a_service_that_fails_every_http_request() ->
 def test_another_client_tests_a_service_only_if_it_is_shown_to_use_it(
     shop: Application, planned: PlannedFault, client: Requests, tested: set[str]
 ) -> None:
-    assert dict(services.tested_by(shop, trial(planned, client), planned.subjects[0])).keys() == tested
+    assert dict(services.tested_by(shop, trial(planned, client), planned.tests[0])).keys() == tested
 
 
 @pytest.mark.parametrize(
@@ -94,7 +94,7 @@ def test_only_what_a_client_measures_gets_a_fault(
     shop: Application, clients: Clients, omissions: dict[str, Omission]
 ) -> None:
     made = plan(dataclasses.replace(shop, clients=clients), Scenario.POD)
-    assert {omitted.subject.service: omitted.omission for omitted in made.untested} == omissions
+    assert {omitted.test.service: omitted.omission for omitted in made.untested} == omissions
     assert {name for planned in made.faults for name in planned.targets} == shop.services.keys() - omissions.keys()
 
 

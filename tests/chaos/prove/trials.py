@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Stage, Subject, Untested
+from evenkeel.base.result.plan import PlannedTest, Stage, Untested
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.probes.probes import HANG_S
 from evenkeel.chaos.history.calls import Call, CallHistory
@@ -104,11 +104,11 @@ def new_pod(service: str, *ready: float, **fields: Any) -> PodLife:
 def fault(kind: FaultKind, *names: str) -> PlannedFault:
     """Return a fault on some services, or for a stage on calls such as `web>db`. One on nodes hits the node `a`."""
     if isinstance(kind, Stage):
-        subjects = [Subject(name.partition(">")[0], None, name.partition(">")[2], kind) for name in names]
+        tests = [PlannedTest(name.partition(">")[0], None, name.partition(">")[2], kind) for name in names]
     else:
-        subjects = [Subject(name, kind) for name in names]
+        tests = [PlannedTest(name, kind) for name in names]
     on_node = isinstance(kind, Scenario) and not kind.traits.hits_one_workload
-    return PlannedFault(kind, ("a",) if on_node else tuple(dict.fromkeys(map(own_target, subjects))), tuple(subjects))
+    return PlannedFault(kind, ("a",) if on_node else tuple(dict.fromkeys(map(own_target, tests))), tuple(tests))
 
 
 def trial(planned: PlannedFault, *sent: Requests, **fields: Any) -> Trial:
@@ -156,7 +156,7 @@ class Rehearsal:
         self.findings = findings or Findings()
         self.faults: list[PlannedFault] = []
         self.untested: list[Untested] = []
-        self._subjects = [subject for subject in application.subjects() if not kinds or subject.kind in kinds]
+        self._subjects = [test for test in application.tests() if not kinds or test.kind in kinds]
 
     def run(self, record: Callable[[PlannedFault], Trial | None], *, time_for: int = 200, **fields: Any) -> Rehearsal:
         """Plan again after each fault, until none is left or `time_for` faults have run. `fields` go to `result_of`."""

@@ -57,7 +57,7 @@ def outcome(run: Run) -> object:
     plan = run.plan or PlanResult()
     loads = [(load.verdict, [(figure.name, figure.verdict) for figure in load.metrics]) for load in run.loads]
     weaknesses = [[found.key for found in group] for group in (plan.weaknesses, plan.unconfirmed)]
-    omissions = {(untested.subject, untested.omission) for untested in plan.untested}
+    omissions = {(untested.test, untested.omission) for untested in plan.untested}
     return list(map(findings, run.experiments)), loads, weaknesses, plan.tested, omissions
 
 

@@ -82,10 +82,10 @@ def check_prove(snapshot: Snapshot, profile: Profile, matrix: Matrix, namespace:
     planned = {name: service.row for name, service in application.services.items()}
     assert {row.name: planned.pop(row.name, None) for row in rows} == {row.name: row for row in rows}
     assert all(application.services[name].kind == "DaemonSet" and not row.cells for name, row in planned.items())
-    plan = make_plan(application, application.subjects(), Constraints())
-    subjects = [
-        *(covered for fault in plan.faults for covered in fault.subjects),
-        *(untested.subject for untested in plan.untested),
+    plan = make_plan(application, application.tests(), Constraints())
+    tests = [
+        *(covered for fault in plan.faults for covered in fault.tests),
+        *(untested.test for untested in plan.untested),
     ]
-    accounted = {(subject.service, subject.scenario) for subject in subjects}
+    accounted = {(test.service, test.scenario) for test in tests}
     assert accounted >= {(row.name, cell.scenario) for row in rows for cell in row.cells if cell.fault}

@@ -6,7 +6,7 @@ from typer.testing import CliRunner
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.model import TESTS_LAYER, Control, Experiment, RunDiff, State, Verdict
-from evenkeel.base.result.plan import PlanResult, Subject
+from evenkeel.base.result.plan import PlannedTest, PlanResult
 from evenkeel.base.result.plan import Tested as Result
 from evenkeel.cli.report import app
 from evenkeel.report import changes, runs, wording
@@ -32,7 +32,7 @@ def rollout(day, verdict, service="shop/web"):
 
 def planned(day, verdict, service="shop/web"):
     run = rollout(day, verdict, service)
-    tested = Result(subject=Subject(service, Scenario.ROLLOUT), at=run.started, verdict=verdict, revision="")
+    tested = Result(test=PlannedTest(service, Scenario.ROLLOUT), at=run.started, verdict=verdict, revision="")
     return replace(run, plan=PlanResult(tested=[tested]))
 
 

@@ -3,7 +3,7 @@
 Each disruption, such as a drain or a rollout, gets one entry with the outages that it caused. A last entry covers the
 rest of the time.
 
-A *subject* is one request that is sent repeatedly to a service, and a *window* is one outage of that request. A
+A *window* is one outage of that request. A
 disruption's *losses* are the pods that it took out of service.
 """
 
@@ -15,7 +15,7 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from msgspec import Struct
+from msgspec import Struct, field
 from msgspec.structs import replace
 
 from evenkeel.base.profile import Profile
@@ -64,7 +64,7 @@ class ObservedRequest:
 class DuringSection(Struct, frozen=True, kw_only=True, tag_field="of", tag="during"):
     """The section of `--during`. It has outages instead of calls, so that its size is bounded."""
 
-    subjects: Sequence[ObservedRequest]
+    requests: Sequence[ObservedRequest] = field(name="subjects")
     series: Mapping[str, OutageSeries]  # by the name of the request
     disruptions: Sequence[ObservedDisruption]
     rows: Mapping[str, Row]
@@ -73,13 +73,13 @@ class DuringSection(Struct, frozen=True, kw_only=True, tag_field="of", tag="duri
 
 def with_policy(history: History, policy: Profile) -> History:
     """Return a copy with the limits of another policy."""
-    subjects = [
-        dataclasses.replace(subject, row=with_new_limits(subject.row, subject.names, history.policy, policy))
-        for subject in history.section.subjects
+    requests = [
+        dataclasses.replace(request, row=with_new_limits(request.row, request.names, history.policy, policy))
+        for request in history.section.requests
     ]
     doubts = [Check(name="policy", verdict=UNKNOWN, message=text) for text in unapplied(history.client_keys, policy)]
     record = replace(history.record, checks=(*history.record.checks, *doubts))
-    return replace(history, policy=policy, record=record, section=replace(history.section, subjects=subjects))
+    return replace(history, policy=policy, record=record, section=replace(history.section, requests=requests))
 
 
 def period_of(disruption: ObservedDisruption) -> Interval:
@@ -95,13 +95,13 @@ def results(history: History) -> list[Result]:
     observation: DuringSection = history.section
     # The outages of each target, grouped by the disruptions that caused them. The empty group means "no known cause".
     groups: dict[Group, dict[str, list[Window]]] = defaultdict(dict)
-    for subject in observation.subjects:
-        name = subject.target.name
-        causes = Causes(observation.disruptions, subject.row.name, subject.needs)
+    for request in observation.requests:
+        name = request.target.name
+        causes = Causes(observation.disruptions, request.row.name, request.needs)
         groups[()][name] = []
         # A disruption that took a pod of this service gets a result even if it caused no outage.
         for disruption in observation.disruptions:
-            if any(loss.service == subject.row.name for loss in disruption.losses):
+            if any(loss.service == request.row.name for loss in disruption.losses):
                 groups[disruption,][name] = []
         for window in observation.series[name].windows:
             groups[causes.of(window)].setdefault(name, []).append(window)
@@ -147,20 +147,20 @@ def _disruption(history: History, group: Group, windows: Mapping[str, Sequence[W
     if is_single_test and observation.continuous and period.end <= observed.end:
         tested = {service for service in {loss.service for loss in first.losses} if first.tested(service)}
     targets = []
-    for subject in observation.subjects:
-        own_outages = windows.get(subject.target.name)
+    for request in observation.requests:
+        own_outages = windows.get(request.target.name)
         if own_outages is None:
             continue
-        other_outages = _other_windows(observation.series[subject.target.name], own_outages)
+        other_outages = _other_windows(observation.series[request.target.name], own_outages)
         # Outages with another cause overlap this period. This disruption may have contributed to them, so it does not
         # count as a test of the service.
         if overlap(other_outages, period.start, period.end):
-            tested.discard(subject.row.name)
+            tested.discard(request.row.name)
             if not own_outages:
                 continue
-        is_hit = any(loss.service == subject.row.name for loss in first.losses)
-        limit = observed_limit(history.policy, subject.row, scenarios, is_replicated=is_hit and subject.is_replicated)
-        targets.append(_target(history, subject, own_outages, period, start, limit))
+        is_hit = any(loss.service == request.row.name for loss in first.losses)
+        limit = observed_limit(history.policy, request.row, scenarios, is_replicated=is_hit and request.is_replicated)
+        targets.append(_target(history, request, own_outages, period, start, limit))
     tested_rows = [observation.rows[name] for name in sorted(tested) if name in observation.rows]
     tested_workloads = tested_rows[0].workloads if tested_rows else ()  # a rollout names the first of them
     pods = list(dict.fromkeys(loss.pod for disruption in group for loss in disruption.losses))
@@ -190,11 +190,11 @@ def _remainder(history: History, windows: Mapping[str, Sequence[Window]]) -> Res
     """Return the result with the outages that have no known cause, and with the checks of the whole observation."""
     period = Interval(history.times.started, history.times.ended)
     targets = []
-    for subject in history.section.subjects:
-        limit = observed_limit(history.policy, subject.row, ())
-        unexplained = windows[subject.target.name]
-        target = _target(history, subject, unexplained, period, period.start, limit, whole=True)
-        samples = POD_SAMPLES_FILE if subject.inside else SAMPLES_FILE
+    for request in history.section.requests:
+        limit = observed_limit(history.policy, request.row, ())
+        unexplained = windows[request.target.name]
+        target = _target(history, request, unexplained, period, period.start, limit, whole=True)
+        samples = POD_SAMPLES_FILE if request.inside else SAMPLES_FILE
         # Keep the timeline only for a request that has such an outage.
         targets.append(replace(target, samples=samples, timeline=target.timeline if unexplained else []))
     result = Result(
@@ -223,7 +223,7 @@ def _other_windows(series: OutageSeries, own: Sequence[Window]) -> list[Window]:
 
 def _target(
     history: History,
-    subject: ObservedRequest,
+    request: ObservedRequest,
     windows: Sequence[Window],
     period: Interval,
     zero: float,
@@ -236,11 +236,11 @@ def _target(
     The result's timeline counts from the time `zero`. `whole` says that the period is the entire observation. If data
     of the period had to be dropped, a result that would not fail becomes unknown.
     """
-    series: OutageSeries = history.section.series[subject.target.name]
+    series: OutageSeries = history.section.series[request.target.name]
     buckets = series.timeline(period, zero, _other_windows(series, windows))
     requests = series.requests if whole else sum(bucket.ok + bucket.failed for bucket in buckets)
     target = evaluate_outage(
-        subject.target,
+        request.target,
         series.outage(windows, period, requests),
         limit,
         history.clock.format_timestamp,

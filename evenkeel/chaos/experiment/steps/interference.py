@@ -68,7 +68,7 @@ def record(run: ExperimentRun, change: OutsideChange) -> None:
     fields or pods the fault touches.
     """
     if catalogue.is_built_in(run.fault) or run.victim.fields or run.victim.uids or change.is_autoscaling:
-        run.interference.append(Interference(str(change), _influence(run, change), change.subject))
+        run.interference.append(Interference(str(change), _influence(run, change), change.reference))
 
 
 def record_deleted_pods(run: ExperimentRun, runs: Sequence[ExperimentRun]) -> None:
@@ -209,4 +209,4 @@ def _influence(run: ExperimentRun, change: OutsideChange) -> Influence:
         or (change.is_autoscaling and change.scaling is Scaling.UP)
     )
     targets = [*(run.injection.hit or ()), *(str(edge.caller) for edge in run.context.edges)]
-    return Influence.INVALIDATES if change.subject in targets and not may_be_expected else Influence.DISTURBS
+    return Influence.INVALIDATES if change.reference in targets and not may_be_expected else Influence.DISTURBS

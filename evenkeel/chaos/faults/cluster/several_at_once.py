@@ -54,7 +54,7 @@ def one_at_a_time(observation: Observation) -> Check:
     down: set[str] = set()
     most_down: set[str] = set()
     for change in observation.after_injection:
-        kind, _, node = change.subject.partition("/")
+        kind, _, node = change.key.partition("/")
         if kind != "node" or node not in observation.victim.nodes:
             continue
         # A deleted node never becomes Ready; the injection waits for its replacement.

@@ -21,7 +21,7 @@ def election_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the step in which etcd elects a leader. It is required if the victim was the leader."""
     poller = members.LEADER_POLLER_NAME if observation.victim.leader_of else ""
     elected = members.election_time(observation)
-    return [RecoveryStep("acted", elected, "takeover", "etcd has elected a leader", subject="etcd", poller=poller)]
+    return [RecoveryStep("acted", elected, "takeover", "etcd has elected a leader", component="etcd", poller=poller)]
 
 
 class EtcdMemberKill(Fault):

@@ -45,7 +45,12 @@ def failover_steps(observation: Observation) -> list[RecoveryStep]:
     text = f"{failover.new[-1] if failover else 'another balancer'} holds the virtual IP"
     return [
         RecoveryStep(
-            "acted", failover.at if failover else None, "takeover", text, subject="balancer", poller=VIP_OBSERVATION_KEY
+            "acted",
+            failover.at if failover else None,
+            "takeover",
+            text,
+            component="balancer",
+            poller=VIP_OBSERVATION_KEY,
         )
     ]
 

@@ -42,7 +42,7 @@ NFT_ACTIONS: Mapping[str, str] = {
 }
 """The nftables statement for packets to the pod, by target."""
 FAILURE_DURATION_S = 15.0
-RESPONDING_PODS_OBSERVATION_KEY = "answering"  # the name and the subject of the poller
+RESPONDING_PODS_OBSERVATION_KEY = "answering"  # the name and the key of the poller
 REQUESTS_PER_POLL = 4
 MIN_REQUESTS_TO_EVALUATE = 20  # fewer requests are too small a sample for a percentage
 
@@ -79,7 +79,7 @@ def readmission_steps(observation: Observation) -> list[RecoveryStep]:
     polls = [
         (change.at, change.new)
         for change in observation.changes
-        if change.subject == RESPONDING_PODS_OBSERVATION_KEY and change.new
+        if change.key == RESPONDING_PODS_OBSERVATION_KEY and change.new
     ]
     identifiable = any(pod in names for at, names in polls if at <= observation.injected)
     readmitted = next((at for at, names in polls if at > failure_end and pod in names), None)

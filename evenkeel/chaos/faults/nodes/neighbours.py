@@ -67,9 +67,9 @@ def disruptions(observation: Observation) -> list[tuple[float, str]]:
     for change in observation.after_injection:
         old = change.old
         new = change.new
-        if not change.subject.startswith(OBSERVATION_KEY_PREFIX) or old is None or old.node != observation.victim.node:
+        if not change.key.startswith(OBSERVATION_KEY_PREFIX) or old is None or old.node != observation.victim.node:
             continue
-        pod = change.subject.removeprefix(OBSERVATION_KEY_PREFIX)
+        pod = change.key.removeprefix(OBSERVATION_KEY_PREFIX)
         if new is None:
             events.append((change.at, f"{pod} is gone"))
         elif new.reason and new.reason != old.reason:

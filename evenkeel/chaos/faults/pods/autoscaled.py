@@ -65,7 +65,7 @@ def wait_for_scale_up(context: ExperimentContext, workload: str) -> None:
     """
     state = None
     for _ in attempts(SCALE_UP_TIMEOUT_S, every_s=1.0):
-        state = read_states(context).get(_subject(workload))
+        state = read_states(context).get(_change_key(workload))
         if state is not None and state.replicas != MIN_REPLICAS and state.active == "True":
             return
     raise ClusterError(
@@ -75,7 +75,7 @@ def wait_for_scale_up(context: ExperimentContext, workload: str) -> None:
 
 
 def read_states(context: ExperimentContext) -> dict[str, ScalingState]:
-    """Return the state of each such Deployment that has an autoscaler, by the subject `scaled/NAME`.
+    """Return the state of each such Deployment that has an autoscaler, by the key `scaled/NAME`.
 
     Raises:
         RestError: The objects could not be listed.
@@ -85,7 +85,7 @@ def read_states(context: ExperimentContext) -> dict[str, ScalingState]:
     scalers = context.rest.items(AUTOSCALERS_PATH, HorizontalPodAutoscaler, selector, timeout_s=POLL_TIMEOUT_S)
     active = {scaler.name: _scaling_active(scaler) for scaler in scalers}
     return {
-        _subject(workload.name): ScalingState(workload.spec.replicas or 0, active[workload.name])
+        _change_key(workload.name): ScalingState(workload.spec.replicas or 0, active[workload.name])
         for workload in workloads
         if workload.name in active
     }
@@ -98,7 +98,7 @@ def scaling_poller(context: ExperimentContext) -> Poller:
 
 def scaling_states(observation: Observation) -> list[tuple[float, ScalingState]]:
     """Return `(time, state)` for the victim's Deployment, starting with its state at the injection."""
-    return observation.states(_subject(observation.victim.tag))
+    return observation.states(_change_key(observation.victim.tag))
 
 
 def check_not_scaled_down(states: Sequence[tuple[float, ScalingState]]) -> Check:
@@ -133,5 +133,5 @@ def _scaling_active(scaler: HorizontalPodAutoscaler) -> str:
     return "not reported"
 
 
-def _subject(workload: str) -> str:
+def _change_key(workload: str) -> str:
     return f"scaled/{workload}"

@@ -83,8 +83,8 @@ def check_no_side_effects(observation: Observation) -> list[Check]:
 
 def check_nothing_changed(observation: Observation) -> Check:
     """Check that no polled node, leader, endpoint or pod changed after the injection."""
-    # The subjects of cluster objects have the form KIND/NAME, such as "node/worker-1".
-    changed = ", ".join(sorted({change.subject for change in observation.after_injection if "/" in change.subject}))
+    # The keys of cluster objects have the form KIND/NAME, such as "node/worker-1".
+    changed = ", ".join(sorted({change.key for change in observation.after_injection if "/" in change.key}))
     message = f"changed meanwhile: {changed}" if changed else "no node, leader, endpoint or pod changed"
     return checked("unnoticed", not changed, message)
 

@@ -42,7 +42,7 @@ def replacement_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the steps in which each targeted application replaces its pod."""
     contexts = targeted(observation.context)
     return [
-        replace(step, subject=app_context.app_name) if len(contexts) > 1 else step
+        replace(step, component=app_context.app_name) if len(contexts) > 1 else step
         for app_context in contexts
         for step in replacements.replacement_steps(replace(observation, context=app_context))
     ]

@@ -169,7 +169,7 @@ def _replica_sets(rest: Rest, namespace: str, timeout_s: float = TIMEOUT_S) -> l
 
 
 def rollout_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for the `RolloutState` of each targeted application, with the subject `revisions/NAME`."""
+    """Return a poller for the `RolloutState` of each targeted application, with the key `revisions/NAME`."""
     contexts = targeted(context)
     return Poller(
         POLLER_NAME,
@@ -226,10 +226,8 @@ def widest_bounds(observation: Observation) -> RolloutBounds:
     The workload may be scaled during the rollout, which changes its bounds. The result allows the lowest number of
     Ready pods, and the highest total number of pods, that any of those bounds allowed.
     """
-    subject = f"revisions/{observation.context.app_name}"
-    states = [
-        state for change in observation.changes if change.subject == subject for state in (change.old, change.new)
-    ]
+    key = f"revisions/{observation.context.app_name}"
+    states = [state for change in observation.changes if change.key == key for state in (change.old, change.new)]
     seen = [state.bounds for state in states if state and state.bounds]
     seen = seen or [rollout_bounds(observation.context.workload())]
     replicas = seen[0].replicas
@@ -268,7 +266,7 @@ def check_no_traffic(observation: Observation) -> Check:
     """Check that no pod of the test revision was ever a ready endpoint of a Service."""
     new_pods = frozenset[str]().union(*(state.new_pods for _, state in rollout_states(observation)))
     listed = [
-        frozenset(change.new or ()) for change in observation.after_injection if change.subject.startswith("endpoints/")
+        frozenset(change.new or ()) for change in observation.after_injection if change.key.startswith("endpoints/")
     ]
     served = sorted(new_pods.intersection(frozenset[str]().union(*listed)))
     message = f"of {len(new_pods)} pod(s) of the bad revision {len(served)} got traffic{': ' if served else ''}"

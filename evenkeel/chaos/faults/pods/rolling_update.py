@@ -139,13 +139,19 @@ def _lasting_tag(context: ExperimentContext, victim: Victim) -> str:
     return f"{victim.target}-{zlib.crc32(context.app.encode()):08x}" if may_stay else ""
 
 
+def _about(workload: str, found: _Found) -> _Found:
+    if isinstance(found, RecoveryStep):
+        return replace(found, component=workload)
+    return replace(found, subject=workload)
+
+
 def _for_each_workload(find: Callable[[Observation], list[_Found]]) -> Callable[[Observation], list[_Found]]:
     """Return a function that calls `find` once for each targeted workload, and joins the steps or checks.
 
-    If the victim lists its workloads in `members`, each result gets the name of its workload as its subject.
+    If the victim lists its workloads in `members`, each result names its workload.
     """
     return lambda observation: [
-        replace(found, subject=part.name) if observation.victim.members else found
+        _about(part.name, found) if observation.victim.members else found
         for app_context, part in _parts(observation.context, observation.victim)
         for found in find(replace(observation, context=app_context, victim=part))
     ]

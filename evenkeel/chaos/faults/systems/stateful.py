@@ -232,7 +232,7 @@ def takeover_steps(observation: Observation) -> list[RecoveryStep]:
         leader += ", which was recreated,"
     at = change.at if change else None
     return [
-        RecoveryStep("acted", at, "takeover", f"{leader} leads {system}", subject=system, poller=LEADER_POLLER_NAME)
+        RecoveryStep("acted", at, "takeover", f"{leader} leads {system}", component=system, poller=LEADER_POLLER_NAME)
     ]
 
 
@@ -244,10 +244,10 @@ def new_leader(observation: Observation) -> Change | None:
     victim's recreated pod was both Ready and the leader.
     """
     victim = observation.victim
-    subject = f"leader/{victim.target}"
-    history = [change for change in observation.changes if change.subject == subject]
+    key = f"leader/{victim.target}"
+    history = [change for change in observation.changes if change.key == key]
     takeover = next(
-        (change for change in observation.changes_to(subject) if change.new not in (None, "", victim.name)), None
+        (change for change in observation.changes_to(key) if change.new not in (None, "", victim.name)), None
     )
     if takeover is not None or (history and history[-1].new != victim.name):
         return takeover
@@ -255,7 +255,7 @@ def new_leader(observation: Observation) -> Change | None:
     for change in observation.changes_to(f"pods/{member_selector(observation)}"):
         if any(pod.ready and pod.name == victim.name and pod.uid != victim.uid for pod in change.new or ()):
             at = max(change.at, history[-1].at) if history else change.at  # it may be Ready before it leads
-            return msgspec.structs.replace(change, at=at, subject=subject, old="", new=victim.name)
+            return msgspec.structs.replace(change, at=at, key=key, old="", new=victim.name)
     return None
 
 

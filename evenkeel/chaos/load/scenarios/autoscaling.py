@@ -1,6 +1,6 @@
 """ELA-01 and ELA-02: the autoscaler scales a service up under load and down again after it.
 
-The `subject` is the Deployment under load, and a `track` is the recording of its traffic and pods. In the schedule of
+A `track` is the recording of its traffic and pods. In the schedule of
 the traffic, `warm`, `hold` and `cool` are the seconds before, at and after the peak rate.
 """
 
@@ -71,15 +71,15 @@ class Autoscaling(LoadScenario):
     accepts_rates = True
 
     def run(self, context: LoadContext) -> None:
-        subject, peak_start = _surge(context) if context.variant == PROBES_VARIANT else _follow_schedule(context)
+        service, peak_start = _surge(context) if context.variant == PROBES_VARIANT else _follow_schedule(context)
         context.mark("ended", "the observation ends")
-        scaling_confirmation.wait_for_removed_pods(context, subject)
-        scaling_confirmation.record(context, subject, peak_start)
+        scaling_confirmation.wait_for_removed_pods(context, service)
+        scaling_confirmation.record(context, service, peak_start)
 
     def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
         peak_start, _ = recording.span
         peak_end = peak_start + recording.values["hold_s"]
-        peak = recording.subject.samples_between(peak_start, peak_end)
+        peak = recording.service.samples_between(peak_start, peak_end)
         sizes = [sample.desired_replicas or 0 for sample in peak] or [0]
         _evaluate_scale_up(recording, peak_end, sizes, evaluation)
         evaluation.control = "ELA-02"
@@ -90,9 +90,9 @@ def _surge(context: LoadContext) -> tuple[SampledDeployment, float]:
     """Drive the user's autoscaler with as much load as it takes. Return its Deployment and the start of the peak."""
     if context.settings.applications[0].kind != "Deployment":
         raise NotApplicableError(ONLY_DEPLOYMENTS)
-    subject = _watch_own_service(context)
+    service = _watch_own_service(context)
     latency_target_s = Evaluation("ELA-01", context.profile.budgets).limit("latency-target", LATENCY_TARGET_S)
-    return subject, Surge(context, subject, latency_target_s).run()
+    return service, Surge(context, service, latency_target_s).run()
 
 
 def _follow_schedule(context: LoadContext) -> tuple[SampledDeployment, float]:
@@ -100,7 +100,7 @@ def _follow_schedule(context: LoadContext) -> tuple[SampledDeployment, float]:
 
     Return the Deployment and the monotonic time at which the peak began.
     """
-    subject, locust = _start(context)
+    service, locust = _start(context)
     traffic = locust.traffic
     context.values["hold_s"] = traffic.hold
     context.wait(
@@ -111,23 +111,23 @@ def _follow_schedule(context: LoadContext) -> tuple[SampledDeployment, float]:
     )
     peak_start = next(float(second.t) for second in locust.seconds() if second.planned_requests >= traffic.peak)
     context.mark("load", f"{traffic.peak:g} requests a second instead of {traffic.base:g}", at=peak_start)
-    samples = context.samplers[subject.deployment].samples
+    samples = context.samplers[service.deployment].samples
     # "least" is the `minReplicas` of the user's own autoscaler.
     minimum = int(context.values.get("least", MIN_REPLICAS))
     locust.wait(until=lambda: has_settled(samples, peak_start + traffic.hold, minimum))
-    return subject, peak_start
+    return service, peak_start
 
 
 def _start(context: LoadContext) -> tuple[SampledDeployment, RunningTraffic]:
     """Deploy or find the service, and start its traffic. Return the Deployment and the running Locust."""
     if context.variant == OWN_SERVICE_VARIANT:
-        subject, traffic = _watch_own_service(context), _traffic_to(context.settings.app_url)
+        service, traffic = _watch_own_service(context), _traffic_to(context.settings.app_url)
     else:
-        subject, traffic = _deploy_service(context)
+        service, traffic = _deploy_service(context)
     if context.rates is not None:
         base, peak = context.rates
         traffic = replace(traffic, base=float(base), peak=float(peak))
-    return subject, context.start_traffic(subject.deployment, traffic)
+    return service, context.start_traffic(service.deployment, traffic)
 
 
 def _deploy_service(context: LoadContext) -> tuple[SampledDeployment, LoadTraffic]:
@@ -145,12 +145,12 @@ def _deploy_service(context: LoadContext) -> tuple[SampledDeployment, LoadTraffi
     (scaler,) = context.manifest("scaler", window=0 if context.variant == "hasty" else STABILIZATION_WINDOW_S)
     # Forbid scaling until the pods are idle, because the autoscaler would take the CPU of their start for load.
     scaler["spec"]["maxReplicas"] = MIN_REPLICAS
-    subject = context.deploy(deployment, service, scaler, scaler="subject")
+    sampled_service = context.deploy(deployment, service, scaler, scaler="subject")
     target_percent = scaler["spec"]["metrics"][0]["resource"]["target"]["averageUtilization"]
-    _wait_until_idle(context, subject, target_cores=POD_CPU_REQUEST_MILLICORES / 1000 * target_percent / 100)
+    _wait_until_idle(context, sampled_service, target_cores=POD_CPU_REQUEST_MILLICORES / 1000 * target_percent / 100)
     scaler["spec"]["maxReplicas"] = MAX_REPLICAS
     context.apply(scaler)
-    scaling = context.scaling = read_settings(context.rest, subject)
+    scaling = context.scaling = read_settings(context.rest, sampled_service)
     traffic = LoadTraffic(
         user="cpu",
         shape="step",
@@ -165,18 +165,18 @@ def _deploy_service(context: LoadContext) -> tuple[SampledDeployment, LoadTraffi
     )
     if context.variant == "hasty":
         traffic = replace(traffic, shape="sawtooth", hold=120)
-    return subject, traffic
+    return sampled_service, traffic
 
 
-def _wait_until_idle(context: LoadContext, subject: SampledDeployment, target_cores: float) -> None:
+def _wait_until_idle(context: LoadContext, service: SampledDeployment, target_cores: float) -> None:
     """Wait until the metrics no longer show the pods' start, which the autoscaler would take for load."""
-    samples = context.samplers[subject.deployment].samples
+    samples = context.samplers[service.deployment].samples
 
     def is_idle() -> bool:
         return sum(pod.cpu is not None and pod.cpu < target_cores for pod in samples[-1].pods) == MIN_REPLICAS
 
     with suppress(LoadTestError):  # without metrics, the test shows that the autoscaler does not react
-        context.wait(f"{subject} is idle", is_idle, IDLE_TIMEOUT_S, every_s=0.5)
+        context.wait(f"{service} is idle", is_idle, IDLE_TIMEOUT_S, every_s=0.5)
 
 
 def _evaluate_scale_up(recording: LoadRecording, peak_end: float, sizes: list[int], evaluation: Evaluation) -> None:
@@ -186,7 +186,7 @@ def _evaluate_scale_up(recording: LoadRecording, peak_end: float, sizes: list[in
     decides, the first new pod is Ready, all pods are Ready, and the latency is within its target. The others count
     failed requests and surplus pods. `sizes` has the desired number of replicas in each sample of the peak.
     """
-    track = recording.subject
+    track = recording.service
     scaling = recording.scaling
     peak_start, _ = recording.span
     before = track.samples_between(end=peak_start)
@@ -223,7 +223,7 @@ def _evaluate_scale_down(recording: LoadRecording, peak_end: float, peak_size: i
     requests, and without growing again. The sample service must also wait for its stabilization window first. If the
     test has shortened that window to save time, the skipped seconds are added to the measured time.
     """
-    track = recording.subject
+    track = recording.service
     peak_start, ended = recording.span
     # "least" is the autoscaler's `minReplicas`. It is recorded only for the user's own service.
     min_replicas = int(recording.values.get("least", MIN_REPLICAS))
@@ -267,7 +267,7 @@ def _waive_accepted_errors(
     The weaknesses are pods that become Ready too early, and pods that cut off requests at shutdown. Such a weakness
     explains the failures around the time at which a pod became Ready or was removed.
     """
-    track = recording.subject
+    track = recording.service
     steps = list(pairwise(track.samples_between(recording.span[0])))
     times = {
         WeaknessKind.READY_TOO_EARLY: [new.at for old, new in steps if new.ready > old.ready],
@@ -307,15 +307,15 @@ def _watch_own_service(context: LoadContext) -> SampledDeployment:
     else:
         raise LoadTestError(f"no HorizontalPodAutoscaler in {app.namespace} scales {app.name}: create one first")
     context.values["least"] = scaler.min_replicas
-    subject = SampledDeployment(namespace=app.namespace, deployment=app.name, scaler=scaler.name)
-    context.scaling = read_settings(context.rest, subject)
-    deployment = context.rest.get(subject.deployment_path, Deployment)
+    service = SampledDeployment(namespace=app.namespace, deployment=app.name, scaler=scaler.name)
+    context.scaling = read_settings(context.rest, service)
+    deployment = context.rest.get(service.deployment_path, Deployment)
     for cause in (WeaknessKind.READY_TOO_EARLY, WeaknessKind.CUT_AT_SHUTDOWN):
-        weakness = Weakness(cause, str(subject), "", "", deployment.reference)
+        weakness = Weakness(cause, str(service), "", "", deployment.reference)
         if accepted_by(context.profile, weakness, deployment.labels, today(), context.settings.environment):
             context.values[cause.value] = 1
-    context.watch(subject, every_s=1.0)
-    return subject
+    context.watch(service, every_s=1.0)
+    return service
 
 
 def _traffic_to(address: str) -> LoadTraffic:

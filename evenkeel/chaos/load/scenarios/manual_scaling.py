@@ -32,20 +32,20 @@ class ManualScaling(LoadScenario):
         deployment, service = context.manifest()
         if context.variant == "careless":
             remove_rollout_safeguards(deployment, service)
-        subject = context.deploy(deployment, service)
+        sampled_service = context.deploy(deployment, service)
         [rate] = fitted_rates(REQUESTS_PER_S)
-        context.start_traffic(subject.deployment, LoadTraffic(host=context.node_port_url(), peak=rate, hold=90))
+        context.start_traffic(sampled_service.deployment, LoadTraffic(host=context.node_port_url(), peak=rate, hold=90))
         clock.sleep(4)
         context.mark("load", f"{rate} requests a second")
         for size in (SCALED_REPLICAS, INITIAL_REPLICAS):
-            context.scale(subject, size)
-            context.wait_ready(subject, size)
+            context.scale(sampled_service, size)
+            context.wait_ready(sampled_service, size)
             context.mark("ready", f"{size} pods Ready")
             clock.sleep(3)
         context.mark("ended", "the load ends")
 
     def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
-        track = recording.subject
+        track = recording.service
         start, end = recording.span
         evaluation.add_errors("errors", track, start)
         max_ready = max((sample.ready for sample in track.samples_between(start, end)), default=None)

@@ -72,7 +72,7 @@ class NonCpuAutoscaling(LoadScenario):
         context.mark("recovered", "one pod again")
 
     def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
-        track = recording.subject
+        track = recording.service
         start, end = recording.span
         max_ready = max((sample.ready for sample in track.samples_between(start)), default=None)
         evaluation.add_figure("grown", f"{max_ready} pod(s) Ready at the most", max_ready, 2, at_least=True)

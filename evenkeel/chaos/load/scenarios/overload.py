@@ -74,7 +74,7 @@ class Overload(LoadScenario):
         context.values["restarts"] = sum(pod.restarts for pod in pods)
 
     def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
-        track = recording.subject
+        track = recording.service
         start, end = recording.span
         bulk = recording.track(BULK_TRAFFIC_NAME).stats_between()
         fragile = recording.track(FRAGILE_TRAFFIC_NAME).stats_between()

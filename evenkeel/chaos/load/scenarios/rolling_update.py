@@ -43,28 +43,30 @@ class RollingUpdate(LoadScenario):
             remove_rollout_safeguards(deployment, service)
             # However fast kube-proxy is, there is no backend until a new container runs.
             deployment["spec"]["strategy"] = {"rollingUpdate": {"maxUnavailable": "100%", "maxSurge": 0}}
-        subject = context.deploy(deployment, service, every_s=0.25, rollout=True)
+        sampled_service = context.deploy(deployment, service, every_s=0.25, rollout=True)
         [rate] = fitted_rates(REQUESTS_PER_S)
-        context.start_traffic(subject.deployment, LoadTraffic(host=context.node_port_url(), peak=rate, hold=240))
+        context.start_traffic(
+            sampled_service.deployment, LoadTraffic(host=context.node_port_url(), peak=rate, hold=240)
+        )
         clock.sleep(3)
         context.mark("load", f"{rate} requests a second")
-        _complete_rollout(context, subject, "update", _version_patch("2"))
+        _complete_rollout(context, sampled_service, "update", _version_patch("2"))
         if context.variant == "reference":
-            _complete_rollout(context, subject, "restart", _version_patch("2, restarted"))
-            _start_rollout(context, subject, "overlapping: update to version 3", _version_patch("3"))
+            _complete_rollout(context, sampled_service, "restart", _version_patch("2, restarted"))
+            _start_rollout(context, sampled_service, "overlapping: update to version 3", _version_patch("3"))
             clock.sleep(1.0)
-            _complete_rollout(context, subject, "overlapping: update to version 4", _version_patch("4"))
+            _complete_rollout(context, sampled_service, "overlapping: update to version 4", _version_patch("4"))
             container = deployment["spec"]["template"]["spec"]["containers"][0]
             # netexec returns 404 for no path, so the probe uses a closed port
             unready = {**container, "readinessProbe": {"tcpSocket": {"port": 9}, "periodSeconds": 1}}
             for description, bad in zip(BAD_VERSIONS, ({**container, "image": MISSING_IMAGE}, unready), strict=True):
-                _start_rollout(context, subject, description, _container_patch(bad))
+                _start_rollout(context, sampled_service, description, _container_patch(bad))
                 clock.sleep(BAD_VERSION_WAIT_S)
-                _complete_rollout(context, subject, f"back from {description}", _container_patch(container))
+                _complete_rollout(context, sampled_service, f"back from {description}", _container_patch(container))
         context.mark("ended", "the load ends")
 
     def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
-        track = recording.subject
+        track = recording.service
         start, end = recording.span
         # Each "acted" mark is the start of one rollout. Failed requests are counted from there to the next rollout.
         actions = [mark for mark in recording.marks if mark.kind == "acted"]
@@ -84,16 +86,16 @@ class RollingUpdate(LoadScenario):
         )
 
 
-def _start_rollout(context: LoadContext, subject: SampledDeployment, description: str, patch: dict[str, Any]) -> None:
+def _start_rollout(context: LoadContext, service: SampledDeployment, description: str, patch: dict[str, Any]) -> None:
     context.mark("acted", description)
-    context.patch(subject, patch)
+    context.patch(service, patch)
 
 
 def _complete_rollout(
-    context: LoadContext, subject: SampledDeployment, description: str, patch: dict[str, Any]
+    context: LoadContext, service: SampledDeployment, description: str, patch: dict[str, Any]
 ) -> None:
-    _start_rollout(context, subject, description, patch)
-    context.wait_ready(subject, REPLICAS)
+    _start_rollout(context, service, description, patch)
+    context.wait_ready(service, REPLICAS)
     context.mark("ready", f"{description}: complete")
     clock.sleep(SETTLE_S)
 

@@ -49,7 +49,7 @@ class ScaleToZero(LoadScenario):
         context.mark("recovered", "0 pods again")
 
     def evaluate(self, recording: LoadRecording, evaluation: Evaluation) -> None:
-        track = recording.subject
+        track = recording.service
         idle_at, ended, idle_again_at = (recording.mark_time(kind) or 0.0 for kind in ("ready", "ended", "recovered"))
         began = next((float(second.t) for second in track.seconds if second.planned_requests), idle_at)
         if any(sample.ready for sample in track.samples_between(idle_at, began)):

@@ -31,26 +31,26 @@ class ServiceIsolation(LoadScenario):
     estimated_duration_s = 60
 
     def run(self, context: LoadContext) -> None:
-        subject = context.deploy(*context.manifest())
+        service = context.deploy(*context.manifest())
         neighbour = context.deploy(*context.manifest(name=NEIGHBOUR_SERVICE, node_port=NODE_PORTS[1]), port_index=1)
         rate, neighbour_rate = fitted_rates(REQUESTS_PER_S, NEIGHBOUR_RATE)
-        context.start_traffic(subject.deployment, LoadTraffic(host=context.node_port_url(), peak=rate, hold=180))
+        context.start_traffic(service.deployment, LoadTraffic(host=context.node_port_url(), peak=rate, hold=180))
         context.start_traffic(
             NEIGHBOUR_SERVICE, LoadTraffic(host=context.node_port_url(1), peak=neighbour_rate, hold=180)
         )
         clock.sleep(4)
         context.mark("load", f"{rate} requests a second at the service, {neighbour_rate} at its neighbour")
-        context.scale(subject, SCALED_REPLICAS)
-        context.wait_ready(subject, SCALED_REPLICAS)
+        context.scale(service, SCALED_REPLICAS)
+        context.wait_ready(service, SCALED_REPLICAS)
         context.mark("acted", "released")
         version = {"spec": {"template": {"metadata": {"annotations": {"evenkeel.dev/version": "2"}}}}}
-        context.patch(subject, version)
+        context.patch(service, version)
         if context.variant == "one-version":
             context.patch(neighbour, version)
-        context.wait_ready(subject, SCALED_REPLICAS)
+        context.wait_ready(service, SCALED_REPLICAS)
         context.mark("ready", "released: complete")
-        context.scale(subject, REPLICAS)
-        context.wait_ready(subject, REPLICAS)
+        context.scale(service, REPLICAS)
+        context.wait_ready(service, REPLICAS)
         clock.sleep(2)
         context.mark("ended", "the load ends")
 
@@ -67,7 +67,7 @@ class ServiceIsolation(LoadScenario):
         evaluation.add_figure(
             "neighbour-pods", f"pods of the neighbour that were seen: {', '.join(pods)}", len(pods) or None, REPLICAS
         )
-        max_ready = max((sample.ready for sample in recording.subject.samples_between(start, end)), default=None)
+        max_ready = max((sample.ready for sample in recording.service.samples_between(start, end)), default=None)
         evaluation.add_figure(
             "subject-scaled",
             f"the service itself was scaled to {max_ready} and released",

@@ -37,7 +37,7 @@ class ThroughputScaling(LoadScenario):
         if context.variant == "no-room":
             quota = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "tight"}}
             context.apply({**quota, "spec": {"hard": {"pods": str(INITIAL_REPLICAS)}}})
-        subject = context.deploy(deployment, service)
+        sampled_service = context.deploy(deployment, service)
         traffic = LoadTraffic(
             user="cpu",
             host=context.node_port_url(),
@@ -47,12 +47,12 @@ class ThroughputScaling(LoadScenario):
             # An unbounded queue would end in timeouts, and measure those instead of the pods' capacity.
             parameters={"timeout": 15, "max_pending": 1},
         )
-        context.start_traffic(subject.deployment, traffic)
+        context.start_traffic(sampled_service.deployment, traffic)
         context.mark("load", f"{REQUESTS_PER_S:g} requests a second, more than the pods can serve")
         _measure(context, "few", f"{INITIAL_REPLICAS} pods")
-        context.scale(subject, 2 * INITIAL_REPLICAS)
+        context.scale(sampled_service, 2 * INITIAL_REPLICAS)
         if context.variant == "reference":
-            context.wait_ready(subject, 2 * INITIAL_REPLICAS)
+            context.wait_ready(sampled_service, 2 * INITIAL_REPLICAS)
             context.mark("ready", f"{2 * INITIAL_REPLICAS} pods Ready")
         _measure(context, "many", f"{2 * INITIAL_REPLICAS} pods")
         context.mark("ended", "the load ends")
@@ -91,5 +91,5 @@ def _throughput(recording: LoadRecording, size: str) -> float:
     """Return the successful requests per second during the whole seconds of a measurement."""
     start = recording.values[f"{size}_from"]
     end = recording.values[f"{size}_to"]
-    successes = [second.ok for second in recording.subject.seconds if second.t >= start and second.t + 1 <= end]
+    successes = [second.ok for second in recording.service.seconds if second.t >= start and second.t + 1 <= end]
     return sum(successes) / len(successes) if successes else 0.0

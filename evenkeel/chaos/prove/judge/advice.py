@@ -49,7 +49,7 @@ def _long_timeout(scene: Scene) -> Iterator[Sighting]:
 
 def _undeclared_dependency(scene: Scene) -> Iterator[Sighting]:
     """Yield advice if requests failed without a dependency that the service was not expected to need."""
-    if not scene.application.call(scene.subject).expected and (requests := needs.needing(scene)):
+    if not scene.application.call(scene.test).expected and (requests := needs.needing(scene)):
         yield scene.sighting(None, Kind.HIDDEN_DEPENDENCY, summary(scene.trial, requests), requests)
 
 
@@ -59,7 +59,7 @@ def _coupled_start(scene: Scene) -> Iterator[Sighting]:
     `call.serves` names a request that running pods have served without the dependency. `trial.lifted` is when the
     dependency came back, and `pod.ready` lists the times at which a pod became Ready.
     """
-    trial, call = scene.trial, scene.application.call(scene.subject)
+    trial, call = scene.trial, scene.application.call(scene.test)
     new_pods = started_without(trial, scene.application, call)
     if not (call.serves and new_pods):
         return

@@ -50,7 +50,7 @@ def _with_service(target: Target, trial: Trial, sightings: Collection[Sighting])
     result of any other kind of client is returned unchanged.
     """
     called = {service for name, service in _witnesses(sightings) if name == target.name}
-    candidates = called or {subject.service for subject in trial.fault.subjects if target.verdict in (PASS, FAIL)}
+    candidates = called or {test.service for test in trial.fault.tests if target.verdict in (PASS, FAIL)}
     return replace(target, service=min(candidates)) if target.kind == TRAFFIC_KIND and len(candidates) == 1 else target
 
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Cell, Row
 from evenkeel.base.result.measurement import Agreement, Measurement, is_node_or_zone, is_worst_case, worst_measurement
-from evenkeel.base.result.plan import Subject
+from evenkeel.base.result.plan import PlannedTest
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Result
 from evenkeel.report import matrix
 
@@ -23,7 +23,7 @@ class CellOutcome:
     `measurement` is None if the experiment shows nothing about the cell.
     """
 
-    subject: Subject
+    test: PlannedTest
     cell: Cell
     result: Result
     measurement: Measurement | None
@@ -65,31 +65,31 @@ class CellOutcome:
         reason = f": {self.measurement.reason or self.measurement.agreement}" if self.measurement else ""
         return Check(
             name=ESTIMATE_CHECK,
-            subject=self.subject.service,
+            subject=self.test.service,
             verdict=PASS if is_confirmed else UNKNOWN,
-            message=f"{self.subject.service}: {self.comparison}{reason}",
+            message=f"{self.test.service}: {self.comparison}{reason}",
             affects_verdict=False,
         )
 
 
-def compare(rows: Collection[Row], planned: Collection[Subject], result: Result) -> list[CellOutcome]:
+def compare(rows: Collection[Row], planned: Collection[PlannedTest], result: Result) -> list[CellOutcome]:
     """Return the outcomes of the `planned` cells, and of any other that exceeded its limit or refutes its estimate.
 
     The planned cells are those that the fault was meant to test. If a dependency causes a cell's outage, `cell.chain`
     ends with that dependency. It is tested itself if it has one of the `rows`.
     """
     names = {row.name for row in rows}
-    subjects = {(subject.service, subject.scenario): subject for subject in planned}
+    tests = {(test.service, test.scenario): test for test in planned}
     outcomes = []
     for row in rows:
         for cell in row.cells:
-            subject = subjects.get((row.name, cell.scenario)) or Subject(row.name, cell.scenario)
-            measurement = _measurement(row, cell, result, subject.workload)
-            outcomes.append(CellOutcome(subject, cell, result, measurement, not names.isdisjoint(cell.chain[-1:])))
+            test = tests.get((row.name, cell.scenario)) or PlannedTest(row.name, cell.scenario)
+            measurement = _measurement(row, cell, result, test.workload)
+            outcomes.append(CellOutcome(test, cell, result, measurement, not names.isdisjoint(cell.chain[-1:])))
     return [
         outcome
         for outcome in outcomes
-        if outcome.subject in planned
+        if outcome.test in planned
         or (outcome.measurement and (outcome.measurement.over_limit or outcome.measurement.refuted))
     ]
 

@@ -1,6 +1,6 @@
 """Decides when a sighting counts as a weakness: usually once its fault has been repeated, and has shown it again.
 
-A sighting is a weakness as one fault has shown it. A subject is one test of the plan. A shared fault hits several
+A sighting is a weakness as one fault has shown it. A shared fault hits several
 targets at once, and a sighting's `rivals` are those other targets that may have caused it.
 """
 
@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
-from evenkeel.base.result.plan import ADVICE, Invariant, Subject, Untested, Weakness, WeaknessKind
+from evenkeel.base.result.plan import ADVICE, Invariant, PlannedTest, Untested, Weakness, WeaknessKind
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.prove.judge.lost_work import Losses
 from evenkeel.chaos.prove.judge.trial import Sighting
@@ -42,8 +42,8 @@ class Weaknesses:
 
     complete: Callable[[Application, Sighting], Weakness] = lambda _, sighting: sighting.weakness
     confirmed: list[Weakness] = field(default_factory=list)
-    suspected: dict[Subject, list[Sighting]] = field(default_factory=dict)  # their faults are to be repeated
-    alone: set[Subject] = field(default_factory=set)  # subjects that must not share a fault with other targets
+    suspected: dict[PlannedTest, list[Sighting]] = field(default_factory=dict)  # their faults are to be repeated
+    alone: set[PlannedTest] = field(default_factory=set)  # tests that must not share a fault with other targets
     losses: Losses = field(default_factory=Losses)
     _unconfirmed: list[Weakness] = field(default_factory=list)
     # By the index of a shared fault, those of its targets that showed nothing when they were hit alone.
@@ -59,10 +59,10 @@ class Weaknesses:
         `untested` says why a fault was not repeated. A weakness is left out if a confirmed one is the same or explains
         it.
         """
-        reasons = {omitted.subject: omitted.reason for omitted in untested}
+        reasons = {omitted.test: omitted.reason for omitted in untested}
         waiting = [
-            replace(sighting.weakness, doubt=f"it was not repeated: {reasons.get(subject, 'the run ended')}")
-            for subject, sightings in self.suspected.items()
+            replace(sighting.weakness, doubt=f"it was not repeated: {reasons.get(test, 'the run ended')}")
+            for test, sightings in self.suspected.items()
             for sighting in sightings
         ]
         return [
@@ -107,18 +107,18 @@ class Weaknesses:
         elif earlier := self._earlier_damage(sighting):
             self._confirm(application, _as_intermittent(sighting, earlier))
         elif may_repeat:
-            self.suspected.setdefault(sighting.subject, []).append(sighting)
-            self.alone.add(sighting.subject)
+            self.suspected.setdefault(sighting.test, []).append(sighting)
+            self.alone.add(sighting.test)
         else:
             self._unconfirmed.append(replace(weakness, doubt="only the last repetition showed it"))
 
     def compare_repetition(
-        self, application: Application, subject: Subject, seen: Sequence[Sighting], omission: Untested | None
+        self, application: Application, test: PlannedTest, seen: Sequence[Sighting], omission: Untested | None
     ) -> list[Verdict]:
-        """Compare the suspected weaknesses of a subject with the sightings (`seen`) of its repeated fault.
+        """Compare the suspected weaknesses of a test with the sightings (`seen`) of its repeated fault.
 
-        A subject is one test of the plan, and a sighting is a weakness as one fault has shown it. A suspicion that is
-        seen again is confirmed. The others are dropped. `omission` says why the repetition has not tested the subject,
+        A sighting is a weakness as one fault has shown it. A suspicion that is
+        seen again is confirmed. The others are dropped. `omission` says why the repetition has not tested the test,
         if that is so.
 
         Return a verdict for each dropped suspicion, unless the first fault hit several targets and another of them (a
@@ -126,7 +126,7 @@ class Weaknesses:
         otherwise UNKNOWN.
         """
         verdicts = []
-        for earlier in self.suspected.pop(subject, []):
+        for earlier in self.suspected.pop(test, []):
             again = next((sighting for sighting in seen if _is_same(sighting.weakness, earlier.weakness)), None)
             if again is None and omission is None and self._rival_may_explain(earlier, is_clear=not seen):
                 continue
@@ -142,9 +142,9 @@ class Weaknesses:
                 self._confirm(application, _with_experiments(best, earlier.weakness.experiments))
         return verdicts
 
-    def give_up(self, subject: Subject, doubt: str) -> None:
-        """Leave the suspicions about a subject unconfirmed, because its fault can't be repeated."""
-        self._unconfirmed += [replace(sighting.weakness, doubt=doubt) for sighting in self.suspected.pop(subject, [])]
+    def give_up(self, test: PlannedTest, doubt: str) -> None:
+        """Leave the suspicions about a test unconfirmed, because its fault can't be repeated."""
+        self._unconfirmed += [replace(sighting.weakness, doubt=doubt) for sighting in self.suspected.pop(test, [])]
 
     def _earlier_damage(self, sighting: Sighting) -> Weakness | None:
         """Return the same lasting damage from an earlier fault, whose own repetition did not confirm it.
@@ -162,10 +162,8 @@ class Weaknesses:
             # The client is the user's own code, and it is unknown which services it calls. Its failures would put all
             # targets of a shared fault under suspicion. So later faults on the weak service, and on the target that
             # showed the weakness, are not shared. A target is a service or `caller=dependency`.
-            hit = sighting.weakness.service, own_target(sighting.subject)
-            self.alone |= {
-                subject for subject in application.subjects() if own_target(subject).partition("=")[0] in hit
-            }
+            hit = sighting.weakness.service, own_target(sighting.test)
+            self.alone |= {test for test in application.tests() if own_target(test).partition("=")[0] in hit}
 
     def _confirm_incurable(self, application: Application, sighting: Sighting) -> None:
         """Confirm damage that no restart has cured.
@@ -188,7 +186,7 @@ class Weaknesses:
         cleared = self._cleared[earlier.weakness.experiments[0]]
         # `cleared` has the targets of the original fault that have shown nothing when they were hit alone.
         if is_clear:
-            cleared.add(own_target(earlier.subject))
+            cleared.add(own_target(earlier.test))
         return bool(earlier.rivals) and not (is_clear and earlier.rivals <= cleared)
 
 

@@ -94,7 +94,7 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
                 weakness=Weakness(
                     WeaknessKind.HIDDEN_DEPENDENCY, service, origin, evidence, workload, invariant=invariant
                 ),
-                subject=fault.subject_for(target, origin),
+                test=fault.test_for(target, origin),
                 requests=requests,
                 is_advice=invariant is None,
                 is_faint=True,  # the failures may be noise, so the fault is repeated after a longer baseline

@@ -1,6 +1,6 @@
-"""Decides whether a fault that showed no weakness has tested its subject at all.
+"""Decides whether a fault that showed no weakness has tested its test at all.
 
-A subject is one test of the plan, and a `trial` is the record of its fault. A shared fault hits several targets at
+A `trial` is the record of its fault. A shared fault hits several targets at
 once. A `Requests` object is one client with its calls: a probe, or the user's own code (`is_users`), such as a journey.
 A real request (`is_real`) shows that a service does its job, which a health check does not.
 """
@@ -13,7 +13,7 @@ from math import inf
 from urllib.parse import urlsplit
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Invariant, Omission, Stage, Subject, Untested
+from evenkeel.base.result.plan import Invariant, Omission, PlannedTest, Stage, Untested
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.chaos.clients.outages import THROTTLED_REASON, compute_outage
 from evenkeel.chaos.clients.traffic import outages
@@ -50,26 +50,26 @@ class Caveat(Enum):
 
 
 def omission(
-    application: Application, trial: Trial, subject: Subject, result: Result, doubts: Sequence[str]
+    application: Application, trial: Trial, test: PlannedTest, result: Result, doubts: Sequence[str]
 ) -> Untested | None:
-    """Return why the fault has not tested the subject, or None if it has.
+    """Return why the fault has not tested the test, or None if it has.
 
-    The subject is one test of the plan, and `trial` is all that was recorded around its fault. A fault without a
+    `trial` is all that was recorded around its fault. A fault without a
     weakness proves nothing if it hit no call, if the clients missed a part of it, or if only health checks were
-    watching. `doubts` says for each of the subject's cells in the failure matrix why it may still exceed its limit, and
+    watching. `doubts` says for each of the test's cells in the failure matrix why it may still exceed its limit, and
     is empty for a cell without a doubt. If there are several reasons, the first is returned.
     """
-    callers = application.callers_of(subject.service)
-    relevant = _reaching(application, trial, subject)
+    callers = application.callers_of(test.service)
+    relevant = _reaching(application, trial, test)
     has_users_requests = any(requests.is_users or requests.is_defined for requests in relevant)
-    if trial.fault.target_of(subject) in trial.unused:  # the fault's filter has hit no packet
-        if subject.stage is Stage.DNS:
-            return Untested(subject, Omission.UNSUPPORTED, NO_LOOKUP)
-        if application.call(subject).to_pods:
-            return Untested(subject, Omission.UNSUPPORTED, "no call to its pods went to a port of its Service")
+    if trial.fault.target_of(test) in trial.unused:  # the fault's filter has hit no packet
+        if test.stage is Stage.DNS:
+            return Untested(test, Omission.UNSUPPORTED, NO_LOOKUP)
+        if application.call(test).to_pods:
+            return Untested(test, Omission.UNSUPPORTED, "no call to its pods went to a port of its Service")
         # Only a silence must hit a packet, because a caller that only receives has nothing to delay.
-        is_missed = has_users_requests and subject.stage is Stage.SILENT
-        return Untested(subject, Omission.NOT_MEASURED if is_missed else Omission.UNSUPPORTED, UNUSED)
+        is_missed = has_users_requests and test.stage is Stage.SILENT
+        return Untested(test, Omission.NOT_MEASURED if is_missed else Omission.UNSUPPORTED, UNUSED)
 
     # Collect the reasons why the measurement is incomplete.
     reasons = [describe_throttling(requests) for requests in relevant if requests.was_throttled_since(trial.injected)]
@@ -79,14 +79,14 @@ def omission(
         for service in sorted(trial.unsteady)
         if service in ("", *callers)  # "" stands for a journey or a locustfile, which may reach any service
     ]
-    if subject.stage is Stage.AWAY_AT_START and _stayed_reachable(application, trial, subject):
+    if test.stage is Stage.AWAY_AT_START and _stayed_reachable(application, trial, test):
         reasons.append("the dependency still responded when the new pod started")
     reasons += [
-        f"{requests.name} was not measured throughout the fault" for requests in _with_gaps(application, trial, subject)
+        f"{requests.name} was not measured throughout the fault" for requests in _with_gaps(application, trial, test)
     ]
     if trial.fault.hits_nodes:
         reasons += _ended_by_rollback(trial)
-    reasons += _relay_gaps(trial, relevant, application.limit_s(subject.service, subject.kind))
+    reasons += _relay_gaps(trial, relevant, application.limit_s(test.service, test.kind))
     unrelated = {requests.name for requests in trial.requests} - {requests.name for requests in relevant}
     work = {name: settlement for name, settlement in trial.work.items() if name not in unrelated}
     reasons += [
@@ -109,16 +109,16 @@ def omission(
         for name, cure in trial.resumed.items()
         if name not in unrelated
     ]
-    is_probed = application.services[subject.service].app.service and not application.is_unmeasured(subject.service)
-    if subject.stage or is_probed:
+    is_probed = application.services[test.service].app.service and not application.is_unmeasured(test.service)
+    if test.stage or is_probed:
         reasons += filter(None, doubts)
     if reasons:
-        return Untested(subject, Omission.NOT_MEASURED, reasons[0])
+        return Untested(test, Omission.NOT_MEASURED, reasons[0])
 
-    # The measurement is complete. It has tested the subject if some client could have noticed a failure.
-    is_seen = any(requests.is_real for requests in relevant) or (_stops_pods(subject) and bool(relevant))
+    # The measurement is complete. It has tested the test if some client could have noticed a failure.
+    is_seen = any(requests.is_real for requests in relevant) or (_stops_pods(test) and bool(relevant))
     has_own_probes = any(target.kind == "app" for target in result.targets) and trial.fault.hits_nodes
-    return None if is_seen or has_own_probes else Untested(subject, Omission.UNSUPPORTED, UNSEEN)
+    return None if is_seen or has_own_probes else Untested(test, Omission.UNSUPPORTED, UNSEEN)
 
 
 def describe_throttling(requests: Requests) -> str:
@@ -127,9 +127,9 @@ def describe_throttling(requests: Requests) -> str:
     return f"{requests.name} was {THROTTLED_REASON}; {advice}"
 
 
-def _stops_pods(subject: Subject) -> bool:
-    """Return whether the subject's fault stops pods or containers of the service. Even a health check notices that."""
-    return subject.scenario is not None or (PROCEDURES[subject.kind].restarts_container and not subject.dependency)
+def _stops_pods(test: PlannedTest) -> bool:
+    """Return whether the test's fault stops pods or containers of the service. Even a health check notices that."""
+    return test.scenario is not None or (PROCEDURES[test.kind].restarts_container and not test.dependency)
 
 
 def _ended_by_rollback(trial: Trial) -> list[str]:
@@ -172,18 +172,18 @@ def _worst_case_s(trial: Trial, requests: Requests) -> float:
     return max(outage.longest, outage.proven_s)
 
 
-def was_masked(application: Application, trial: Trial, subject: Subject) -> bool:
-    """Return whether another target of a shared fault broke the journeys that should have tested this subject.
+def was_masked(application: Application, trial: Trial, test: PlannedTest) -> bool:
+    """Return whether another target of a shared fault broke the journeys that should have tested this test.
 
-    That is the case if journeys were cured by restarts, but only of services that the subject's target does not affect.
+    That is the case if journeys were cured by restarts, but only of services that the test's target does not affect.
     """
-    target = trial.fault.target_of(subject)
+    target = trial.fault.target_of(test)
     cures = {trial.resumed.get(client.name, "") for client in own_clients(application, trial, target)} - {""}
     return len(trial.fault.targets) > 1 and bool(cures) and cures.isdisjoint(application.affected(trial.fault, target))
 
 
-def _with_gaps(application: Application, trial: Trial, subject: Subject) -> list[Requests]:
-    """Return the subject's clients that have missed a part of the fault.
+def _with_gaps(application: Application, trial: Trial, test: PlannedTest) -> list[Requests]:
+    """Return the test's clients that have missed a part of the fault.
 
     A client has missed a part if it sent nothing for more than `MAX_GAP_S`, or if its record is incomplete. The probes
     of a service that had to be restarted, and those of its callers, are ignored.
@@ -191,76 +191,76 @@ def _with_gaps(application: Application, trial: Trial, subject: Subject) -> list
     broken = {caller for service in trial.restarted for caller in application.callers_of(service)}
     return [
         requests
-        for requests in _reaching(application, trial, subject)
+        for requests in _reaching(application, trial, test)
         if requests.service not in broken and trial.gap_s(requests) > control_group.MAX_GAP_S
         # A power cut has probes of its own, which judge the outage and keep running while the API server is down.
         if requests.is_users or not trial.fault.cuts_power
     ]
 
 
-def may_show_more_alone(application: Application, trial: Trial, subject: Subject) -> bool:
-    """Return whether the other targets of a shared fault may have kept it from testing the subject.
+def may_show_more_alone(application: Application, trial: Trial, test: PlannedTest) -> bool:
+    """Return whether the other targets of a shared fault may have kept it from testing the test.
 
-    The targets together may have starved the subject's clients of CPU. Another target may also have stopped sending
-    requests or jobs to the subject's service, so that the service made no calls.
+    The targets together may have starved the test's clients of CPU. Another target may also have stopped sending
+    requests or jobs to the test's service, so that the service made no calls.
     """
     is_shared = len(trial.fault.targets) > 1
-    gaps = _with_gaps(application, trial, subject)
+    gaps = _with_gaps(application, trial, test)
     if any(requests.was_throttled_since(trial.injected) for requests in gaps):
         return False  # another fault would meet the same rate limit
-    return is_shared and (bool(gaps) or _is_idle(application, trial, subject))
+    return is_shared and (bool(gaps) or _is_idle(application, trial, test))
 
 
-def _is_idle(application: Application, trial: Trial, subject: Subject) -> bool:
+def _is_idle(application: Application, trial: Trial, test: PlannedTest) -> bool:
     """Return whether the service made no call that the fault could hit, perhaps because nothing gave it work.
 
     That can happen to a service that gets no real requests from the clients, and is a worker or has callers.
     """
-    is_unused = trial.fault.target_of(subject) in trial.unused
+    is_unused = trial.fault.target_of(test) in trial.unused
     # A worker has no Service. `callers_of` includes the service itself, so more than one means that it has a caller.
     gets_work_from_others = (
-        not application.services[subject.service].app.service or len(application.callers_of(subject.service)) > 1
+        not application.services[test.service].app.service or len(application.callers_of(test.service)) > 1
     )
-    return is_unused and gets_work_from_others and not any(requests.is_real for requests in trial.of([subject.service]))
+    return is_unused and gets_work_from_others and not any(requests.is_real for requests in trial.of([test.service]))
 
 
-def caveats(application: Application, trial: Trial, subject: Subject) -> Iterator[Caveat]:
-    """Yield what the fault has left open about a subject that it has tested. The summary points these out.
+def caveats(application: Application, trial: Trial, test: PlannedTest) -> Iterator[Caveat]:
+    """Yield what the fault has left open about a test that it has tested. The summary points these out.
 
-    A subject is one test of the plan. For example, the service may have ports that got no request. No caveat changes a
+    For example, the service may have ports that got no request. No caveat changes a
     verdict.
     """
-    if subject.stage is Stage.SLOW and needs.needing(Scene.of_call(trial, application, subject)):
+    if test.stage is Stage.SLOW and needs.needing(Scene.of_call(trial, application, test)):
         yield Caveat.FAILED_WHILE_SLOW
-    service = application.services[subject.service]
+    service = application.services[test.service]
     probed = {requests.target.service for requests in trial.requests if requests.target is not None}
     unprobed_services = service.aliases - service.headless - probed  # the aliases are all Services with these pods
     if len(service.aliases) > 1 and unprobed_services:
         yield Caveat.OTHER_SERVICES
-    probed_ports = {urlsplit(requests.target.url).port for requests in trial.of([subject.service]) if requests.target}
+    probed_ports = {urlsplit(requests.target.url).port for requests in trial.of([test.service]) if requests.target}
     if 0 < len(probed_ports) < service.ports:
         yield Caveat.OTHER_PORTS
-    if subject.stage is Stage.SILENT and max(service.probes_s, default=0.0) > durations.hold_s(service, Stage.SILENT):
+    if test.stage is Stage.SILENT and max(service.probes_s, default=0.0) > durations.hold_s(service, Stage.SILENT):
         yield Caveat.PROBE_NOT_AWAITED
-    if subject.dependency and len(possible_aliases(application, subject)) > 1:
+    if test.dependency and len(possible_aliases(application, test)) > 1:
         yield Caveat.SHARED_PORT
-    if subject.scenario is Scenario.POD:
+    if test.scenario is Scenario.POD:
         yield Caveat.NO_CRASH
-    journeys = journeys_through(application, trial, subject.service)
+    journeys = journeys_through(application, trial, test.service)
     if trial.fault.procedure.has_burst and any(journey.name not in trial.bursts for journey in journeys):
         yield Caveat.NO_OVERLAP
     if any(map(trial.unmeasured, trial.requests)):
         yield Caveat.RELAY_INTERRUPTED
 
 
-def _stayed_reachable(application: Application, trial: Trial, subject: Subject) -> bool:
+def _stayed_reachable(application: Application, trial: Trial, test: PlannedTest) -> bool:
     """Return whether the dependency still answered a probe during the fault, after the caller's new pod was created."""
-    created = min((pod.created for pod in trial.new_pods(subject.service)), default=inf)
-    probes = (requests for requests in trial.requests if requests.connects_to(application.call(subject).service))
+    created = min((pod.created for pod in trial.new_pods(test.service)), default=inf)
+    probes = (requests for requests in trial.requests if requests.connects_to(application.call(test).service))
     return any(call.ok and call.end < trial.lifted for probe in probes for call in probe.started_between(created, inf))
 
 
-def _reaching(application: Application, trial: Trial, subject: Subject) -> list[Requests]:
-    """Return the clients whose calls may reach the subject's service, either directly or through its callers."""
-    callers = application.callers_of(subject.service)
-    return [*trial.of(callers), *own_clients(application, trial, trial.fault.target_of(subject))]
+def _reaching(application: Application, trial: Trial, test: PlannedTest) -> list[Requests]:
+    """Return the clients whose calls may reach the test's service, either directly or through its callers."""
+    callers = application.callers_of(test.service)
+    return [*trial.of(callers), *own_clients(application, trial, trial.fault.target_of(test))]

@@ -22,6 +22,6 @@ def diagnose(trial: Trial, application: Application) -> list[Sighting]:
     for scene in scenes(trial, application):
         violations = [causes.explain(scene, violation) for check in checks for violation in check(scene)]
         for sighting in (*violations, *advice.of_scene(scene, violations)):
-            found.setdefault((sighting.subject, sighting.weakness.key), sighting)
+            found.setdefault((sighting.test, sighting.weakness.key), sighting)
     # Bystanders are services that failed although they are not known to need the fault's target.
     return [*found.values(), *control_group.bystanders(trial, application)]

@@ -109,7 +109,7 @@ def judged(history: History, policy: Profile) -> tuple[Conclusion, Trial | None]
     only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(application, trial) else set()
     if fault.procedure.restarts_container and not fault.procedure.is_about_callers:
         only_shown.add(RESTART_OBJECTIVE)  # earlier faults may have raised the kubelet's back-off
-    calls = [application.call(subject) for subject in fault.subjects if subject.dependency]
+    calls = [application.call(test) for test in fault.tests if test.dependency]
     if fault.procedure.takes_away or not all(call.soft for call in calls):
         only_shown.add(objectives.CHECK_NAME)  # no service can meet them without a dependency that it needs
     checks = tuple(_without_limit(check) if check.name in only_shown else check for check in conclusion.record.checks)

@@ -1,6 +1,6 @@
 """Collects what the faults of a run have shown, and what they have left untested.
 
-A subject is one test of the plan, and a `trial` is the record of one fault. A sighting is a weakness as one fault has
+A `trial` is the record of one fault. A sighting is a weakness as one fault has
 shown it. A shared fault hits several targets at once. A silence is the fault that drops a service's calls to one
 dependency, and so shows which requests need it.
 """
@@ -20,9 +20,9 @@ from evenkeel.base.result.measurement import at_least_as_measured, measured_cell
 from evenkeel.base.result.plan import (
     Invariant,
     Omission,
+    PlannedTest,
     PlanResult,
     Stage,
-    Subject,
     Tested,
     Untested,
     Weakness,
@@ -57,7 +57,7 @@ from evenkeel.chaos.prove.plan.scenarios import JUDGED_BY_SILENCE
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report.plan import describe_weakness
 
-MAX_ATTEMPTS = 3  # the most faults that a subject gets without sharing them with other targets
+MAX_ATTEMPTS = 3  # the most faults that a test gets without sharing them with other targets
 NEVER_RESPONDED = "its requests fail without any fault; check its targetPort, its NetworkPolicies and `probes`"
 UNCLEAR = "its fault was overloaded, shared or disturbed by others, and there was no time to repeat it"
 
@@ -68,9 +68,9 @@ class Findings:
 
     weaknesses: Weaknesses = field(default_factory=Weaknesses)
     cells: list[CellOutcome] = field(default_factory=list)
-    calls: dict[Subject, DependencyOutcome] = field(default_factory=dict)
-    tested: dict[Subject, Tested] = field(default_factory=dict)
-    unmeasured: dict[Subject, Untested] = field(default_factory=dict)
+    calls: dict[PlannedTest, DependencyOutcome] = field(default_factory=dict)
+    tested: dict[PlannedTest, Tested] = field(default_factory=dict)
+    unmeasured: dict[PlannedTest, Untested] = field(default_factory=dict)
     caveats: set[tuple[coverage.Caveat, str]] = field(default_factory=set)  # each with the service that it is about
     tested_by: dict[str, str] = field(default_factory=dict)  # by service, the real request that a fault has measured
     unsteady: set[str] = field(default_factory=set)  # services that have failed before a fault
@@ -79,10 +79,10 @@ class Findings:
     _results: list[Result] = field(default_factory=list)  # of `_conclusions`, without the checks for weaknesses
     _silenced: dict[tuple[str, str], ServiceCall] = field(default_factory=dict)  # the calls that have had a silence
     _steady: set[str] = field(default_factory=set)  # services that have responded
-    _unclear: set[Subject] = field(default_factory=set)  # their fault overloaded the cluster
-    _attempts: Counter[Subject] = field(default_factory=Counter)
-    _disturbed: Counter[Subject] = field(default_factory=Counter)  # faults during which others changed the target
-    _measured_cells: dict[Subject, Cell] = field(default_factory=dict)
+    _unclear: set[PlannedTest] = field(default_factory=set)  # their fault overloaded the cluster
+    _attempts: Counter[PlannedTest] = field(default_factory=Counter)
+    _disturbed: Counter[PlannedTest] = field(default_factory=Counter)  # faults during which others changed the target
+    _measured_cells: dict[PlannedTest, Cell] = field(default_factory=dict)
 
     @property
     def experiments(self) -> list[Result]:
@@ -101,12 +101,12 @@ class Findings:
     def plan_result(self, untested: list[Untested], notes: Sequence[str] = ()) -> PlanResult:
         """Return the outcome for the report.
 
-        A subject that got no time is reported as not measured if it did have a fault, whose result was set aside
+        A test that got no time is reported as not measured if it did have a fault, whose result was set aside
         because of an overload or interference (`_unclear`).
         """
         untested = [
-            Untested(omitted.subject, Omission.NOT_MEASURED, UNCLEAR)
-            if omitted.omission is Omission.NO_TIME and omitted.subject in self._unclear
+            Untested(omitted.test, Omission.NOT_MEASURED, UNCLEAR)
+            if omitted.omission is Omission.NO_TIME and omitted.test in self._unclear
             else omitted
             for omitted in untested
         ]
@@ -118,9 +118,9 @@ class Findings:
             notes=list(notes),
         )
 
-    def pending(self, subjects: Iterable[Subject]) -> list[Subject]:
-        """Return the subjects that still need a fault: those awaiting a repetition, then the untried `subjects`."""
-        new = (subject for subject in subjects if subject not in self.tested and subject not in self.unmeasured)
+    def pending(self, tests: Iterable[PlannedTest]) -> list[PlannedTest]:
+        """Return the tests that still need a fault: those awaiting a repetition, then the untried `tests`."""
+        new = (test for test in tests if test not in self.tested and test not in self.unmeasured)
         return list(dict.fromkeys([*self.weaknesses.suspected, *new]))
 
     def with_lessons(self, application: Application) -> Application:
@@ -163,20 +163,20 @@ class Findings:
         """
         if estimate.effect in (Effect.OK, Effect.PART) and row.name in self.unsteady - self._steady:
             return Cell(scenario=estimate.scenario, effect=Effect.UNKNOWN, reason=NEVER_RESPONDED)
-        cell = self._measured_cells.get(Subject(row.name, estimate.scenario), estimate)
+        cell = self._measured_cells.get(PlannedTest(row.name, estimate.scenario), estimate)
         return at_least_as_measured(row, cell, self._results)
 
     def add(self, application: Application, fault: PlannedFault, shown: Conclusion, trial: Trial | None) -> None:
-        """Add the result of one fault: diagnose its trial, and update the weaknesses and the tested subjects.
+        """Add the result of one fault: diagnose its trial, and update the weaknesses and the tested tests.
 
-        The fault's subjects are the tests of the plan that it covers. Its trial is all that was recorded around it, or
+        The fault's trial is all that was recorded around it, or
         None if it did not run to its end. The diagnosis yields sightings, which are weaknesses yet to be confirmed.
 
         `application` is the state before the fault, and `shown` is the fault's conclusion. If somebody else interfered
-        or the cluster was overloaded, a bad result blames no service, and its subjects usually get another fault.
+        or the cluster was overloaded, a bad result blames no service, and its tests usually get another fault.
         """
         if len(fault.targets) == 1:
-            self._attempts.update(fault.subjects)
+            self._attempts.update(fault.tests)
         tested_by_own_probes = {
             service.name: service.detail for service in shown.measured.services if service.evidence is Evidence.TESTED
         }
@@ -187,15 +187,15 @@ class Findings:
             return
         if trial is None:
             self._keep(shown)
-            for subject in fault.subjects:
-                self.give_up(subject, bare_reason(result))
+            for test in fault.tests:
+                self.give_up(test, bare_reason(result))
             return
 
         # Diagnose the trial.
         self.unsteady.update(trial.unsteady)
         self._steady.update(requests.service for requests in trial.requests)
         rows = [service.row for service in application.services.values()]
-        outcomes = comparison.compare(rows, fault.subjects, result) if fault.scenario else []
+        outcomes = comparison.compare(rows, fault.tests, result) if fault.scenario else []
         sightings = diagnose(trial, application)
         sightings += limits.exceeded(application, trial, outcomes, sightings)
         sightings = [with_acceptance(application, sighting) for sighting in sightings]
@@ -212,24 +212,24 @@ class Findings:
             self._discard(fault, shown, f"the cluster was overloaded: {overload}")
             return
 
-        # The result counts. Record it for each subject.
+        # The result counts. Record it for each test.
         self._keep(replace(shown, notes=(*shown.notes, *(outcome.check for outcome in outcomes))))
         self._add_cells(rows, outcomes)
         self.weaknesses.losses.add(sightings)
-        for subject in dict.fromkeys([*fault.subjects, *(sighting.subject for sighting in sightings)]):
-            seen = [sighting for sighting in sightings if sighting.subject == subject]
-            if subject in fault.subjects:
+        for test in dict.fromkeys([*fault.tests, *(sighting.test for sighting in sightings)]):
+            seen = [sighting for sighting in sightings if sighting.test == test]
+            if test in fault.tests:
                 self._conclude(
-                    application, trial, subject, seen, [outcome for outcome in outcomes if outcome.subject == subject]
+                    application, trial, test, seen, [outcome for outcome in outcomes if outcome.test == test]
                 )
             else:
                 self.suspect(application, seen)
-        concluded = {subject.service for subject in fault.subjects if subject in self.tested}
+        concluded = {test.service for test in fault.tests if test in self.tested}
         self.tested_by |= {name: tested_by_own_probes[name] for name in concluded & tested_by_own_probes.keys()}
-        # A fault must not pass if it measured none of its subjects, because their requests failed already before it.
-        in_vain = (subject for subject in fault.subjects if subject.service in trial.unsteady)
-        omissions = [self.unmeasured[subject] for subject in in_vain if subject in self.unmeasured]
-        if self._results[-1].verdict is PASS and 0 < len(omissions) == len(fault.subjects):
+        # A fault must not pass if it measured none of its tests, because their requests failed already before it.
+        in_vain = (test for test in fault.tests if test.service in trial.unsteady)
+        omissions = [self.unmeasured[test] for test in in_vain if test in self.unmeasured]
+        if self._results[-1].verdict is PASS and 0 < len(omissions) == len(fault.tests):
             self._results.pop()
             self._keep(self._conclusions.pop().with_facts(refusals=(omissions[0].reason,)))
 
@@ -240,156 +240,154 @@ class Findings:
     def suspect(self, application: Application, sightings: Iterable[Sighting]) -> None:
         """Record sightings of the latest fault. Most of them cause the fault to be repeated with only one target."""
         for sighting in sightings:
-            may_repeat = self._attempts[sighting.subject] < MAX_ATTEMPTS
+            may_repeat = self._attempts[sighting.test] < MAX_ATTEMPTS
             self.weaknesses.add(application, sighting, latest=len(self._results) - 1, may_repeat=may_repeat)
 
     def _conclude(
         self,
         application: Application,
         trial: Trial,
-        subject: Subject,
+        test: PlannedTest,
         seen: list[Sighting],
         cells: Sequence[CellOutcome],
     ) -> None:
-        """Record the result of the latest fault for one subject: tested, not measured, or in need of another fault.
+        """Record the result of the latest fault for one test: tested, not measured, or in need of another fault.
 
-        A subject is one test of the plan. `seen` has the weaknesses that this fault showed for it, and `cells` has its
-        measured cells of the failure matrix. The subject stays pending, and gets another fault, if other targets of the
+        `seen` has the weaknesses that this fault showed for it, and `cells` has its
+        measured cells of the failure matrix. The test stays pending, and gets another fault, if other targets of the
         same fault may have hidden its result, or if a weakness must be repeated. Otherwise it counts as tested, unless
         the fault found nothing worse than advice and there is an `omission`: a reason why that proves nothing.
         """
-        alone = self.weaknesses.alone  # the subjects whose next fault must hit no other target
-        if not seen and subject not in alone and coverage.may_show_more_alone(application, trial, subject):
-            alone.add(subject)
+        alone = self.weaknesses.alone  # the tests whose next fault must hit no other target
+        if not seen and test not in alone and coverage.may_show_more_alone(application, trial, test):
+            alone.add(test)
             return
         is_harmless = all(sighting.weakness.is_advice for sighting in seen)
-        if is_harmless and coverage.was_masked(application, trial, subject):
+        if is_harmless and coverage.was_masked(application, trial, test):
             return
         is_waived = any(limits.is_accepted_doubt(application, cell) for cell in cells)
         doubts = [] if is_waived else [cell.doubt for cell in cells]
-        omission = coverage.omission(application, trial, subject, self._results[-1], doubts)
+        omission = coverage.omission(application, trial, test, self._results[-1], doubts)
         is_unmeasured = omission is not None and omission.omission is Omission.NOT_MEASURED
-        if subject.stage is Stage.AWAY_AT_START and not is_unmeasured:
-            omission = self._doubt_about_start(application, trial, subject) or omission
-        if subject.stage in JUDGED_BY_SILENCE:
-            omission = omission or self._doubt_about_isolation(application, trial, subject)
+        if test.stage is Stage.AWAY_AT_START and not is_unmeasured:
+            omission = self._doubt_about_start(application, trial, test) or omission
+        if test.stage in JUDGED_BY_SILENCE:
+            omission = omission or self._doubt_about_isolation(application, trial, test)
         verdicts = [self._results[-1].verdict]
         if is_waived:
             verdicts.append(Verdict.WAIVED)
-        verdicts += self.weaknesses.compare_repetition(application, subject, seen, omission)
+        verdicts += self.weaknesses.compare_repetition(application, test, seen, omission)
         self.suspect(application, seen)
-        if subject.stage is Stage.SILENT:
-            self._add_call(application, trial, subject, is_measured=omission is None)
-        if subject in self.weaknesses.suspected:
+        if test.stage is Stage.SILENT:
+            self._add_call(application, trial, test, is_measured=omission is None)
+        if test in self.weaknesses.suspected:
             return  # the repetition will decide
         known = [self.weaknesses.known(sighting.weakness) for sighting in seen]
         verdicts += [UNKNOWN if weakness is None else _verdict_of(weakness) for weakness in known]
-        self.tested.pop(subject, None)
-        self.unmeasured.pop(subject, None)
+        self.tested.pop(test, None)
+        self.unmeasured.pop(test, None)
         if omission and is_harmless:
-            self.unmeasured[subject] = omission
+            self.unmeasured[test] = omission
         else:
-            self.caveats |= {(caveat, subject.service) for caveat in coverage.caveats(application, trial, subject)}
-            for name, request in services.tested_by(application, trial, subject):
+            self.caveats |= {(caveat, test.service) for caveat in coverage.caveats(application, trial, test)}
+            for name, request in services.tested_by(application, trial, test):
                 self.tested_by.setdefault(name, request)
-            revision = application.revision(subject)
-            self.tested[subject] = Tested(
-                subject=subject, at=self._results[-1].finished or "", verdict=merge(verdicts), revision=revision
+            revision = application.revision(test)
+            self.tested[test] = Tested(
+                test=test, at=self._results[-1].finished or "", verdict=merge(verdicts), revision=revision
             )
-        self._skip_pointless(application, trial, subject)
+        self._skip_pointless(application, trial, test)
 
-    def _doubt_about_start(self, application: Application, trial: Trial, subject: Subject) -> Untested | None:
+    def _doubt_about_start(self, application: Application, trial: Trial, test: PlannedTest) -> Untested | None:
         """Return why the fault has not shown whether the caller can start without its dependency, or None if it has.
 
         A new pod that did not start can be judged only if a silence has shown whether running pods need the dependency.
 
         There is no doubt if a new pod became Ready before the rollback (`trial.lifted`).
         """
-        call = application.call(subject)
+        call = application.call(test)
         if any(pod.ready and pod.ready[0] <= trial.lifted for pod in trial.new_pods(call.caller)):
             return None
         if not advice.started_without(trial, application, call):
-            return Untested(
-                subject, Omission.NOT_MEASURED, "the dependency came back before a new pod had time to start"
-            )
+            return Untested(test, Omission.NOT_MEASURED, "the dependency came back before a new pod had time to start")
         if call.ends in self._silenced:
             return None
         if reason := application.unavailable.get(Stage.SILENT):
-            return Untested(subject, Omission.NOT_APPLICABLE, reason)
+            return Untested(test, Omission.NOT_APPLICABLE, reason)
         reason = "a new pod did not start, and no silence has shown whether it can serve alone"
-        return Untested(subject, Omission.NOT_MEASURED, reason)
+        return Untested(test, Omission.NOT_MEASURED, reason)
 
-    def _doubt_about_isolation(self, application: Application, trial: Trial, subject: Subject) -> Untested | None:
+    def _doubt_about_isolation(self, application: Application, trial: Trial, test: PlannedTest) -> Untested | None:
         """Return an omission if requests failed, and no silence has shown yet whether they need the dependency."""
-        scene = Scene.of_call(trial, application, subject)
+        scene = Scene.of_call(trial, application, test)
         has_failures = any(map(trial.failures, (*trial.of([scene.service]), *scene.own_clients)))
-        if not has_failures or application.call(subject).ends in self._silenced:
+        if not has_failures or application.call(test).ends in self._silenced:
             return None
         reason = "requests failed, and no silence has shown whether they need the dependency"
-        return Untested(subject, Omission.NOT_MEASURED, reason)
+        return Untested(test, Omission.NOT_MEASURED, reason)
 
-    def _skip_pointless(self, application: Application, trial: Trial, subject: Subject) -> None:
-        """Mark the pending subjects whose faults can't show anything new as unsupported, so that they get no fault.
+    def _skip_pointless(self, application: Application, trial: Trial, test: PlannedTest) -> None:
+        """Mark the pending tests whose faults can't show anything new as unsupported, so that they get no fault.
 
         Those are the other faults on a call that no request makes, and further abrupt losses of a dependency from which
         the caller is already known not to recover.
         """
-        if subject.stage is Stage.SILENT and trial.fault.target_of(subject) in trial.unused:
-            unused = application.call(subject)
+        if test.stage is Stage.SILENT and trial.fault.target_of(test) in trial.unused:
+            unused = application.call(test)
             # Another workload of the caller may still need the dependency.
-            is_needed = unused.to_pods or subject.workload
-            losses = [] if is_needed else application.by_workload(unused.subject(application.loss_stage(unused)))
-            for other in (*(replace(subject, stage=stage) for stage in JUDGED_BY_SILENCE), *losses):
+            is_needed = unused.to_pods or test.workload
+            losses = [] if is_needed else application.by_workload(unused.test(application.loss_stage(unused)))
+            for other in (*(replace(test, stage=stage) for stage in JUDGED_BY_SILENCE), *losses):
                 self.unmeasured[other] = Untested(other, Omission.UNSUPPORTED, coverage.UNUSED)
         for call in self.with_lessons(application).calls:
-            stages = map(call.subject, (application.loss_stage(call), Stage.LOST_RESPONSES))
+            stages = map(call.test, (application.loss_stage(call), Stage.LOST_RESPONSES))
             for abrupt in (of_workload for stage in stages for of_workload in application.by_workload(stage)):
                 if call.breaks_caller and self.pending([abrupt]) and abrupt not in self.weaknesses.suspected:
                     reason = "it already stays broken after another fault on that dependency; fix that first"
                     self.unmeasured[abrupt] = Untested(abrupt, Omission.UNSUPPORTED, reason)
 
-    def give_up(self, subject: Subject, reason: str) -> None:
-        """List a subject as not measured, so that it gets no further fault."""
-        if subject in self.weaknesses.suspected:
+    def give_up(self, test: PlannedTest, reason: str) -> None:
+        """List a test as not measured, so that it gets no further fault."""
+        if test in self.weaknesses.suspected:
             reason = f"its fault could not be repeated: {reason}"
-            self.weaknesses.give_up(subject, reason)
-        self.tested.pop(subject, None)
-        self.unmeasured[subject] = Untested(subject, Omission.NOT_MEASURED, reason)
+            self.weaknesses.give_up(test, reason)
+        self.tested.pop(test, None)
+        self.unmeasured[test] = Untested(test, Omission.NOT_MEASURED, reason)
 
     def _discard(self, fault: PlannedFault, shown: Conclusion, reason: str) -> None:
         """Keep the result of a fault that overloaded the cluster, but blame no service for it.
 
-        Its subjects get another fault with fewer targets, unless they have had too many attempts.
+        Its tests get another fault with fewer targets, unless they have had too many attempts.
         """
         self.overloads += 1
-        self._unclear.update(fault.subjects)
+        self._unclear.update(fault.tests)
         # An overload halves the number of workloads that may start pods at once. That does not shrink a packet filter,
-        # which starts no pods, so each of its subjects gets a fault of its own.
+        # which starts no pods, so each of its tests gets a fault of its own.
         if fault.procedure.is_held:
-            self.weaknesses.alone.update(fault.subjects)
-        given_up = [subject for subject in fault.subjects if self._attempts[subject] >= MAX_ATTEMPTS - 1]
-        for subject in given_up:
-            self.give_up(subject, reason)
+            self.weaknesses.alone.update(fault.tests)
+        given_up = [test for test in fault.tests if self._attempts[test] >= MAX_ATTEMPTS - 1]
+        for test in given_up:
+            self.give_up(test, reason)
         self._keep(shown.with_facts(set_aside=SetAside(reason, is_repeated=not given_up, is_overload=True)))
 
     def _repeat_undisturbed(self, fault: PlannedFault, shown: Conclusion, reason: str) -> None:
         """Keep the result of a fault with which somebody else has interfered, but blame no service for it.
 
-        Each subject gets another fault, unless it has been disturbed `MAX_ATTEMPTS` times, the fault was stopped, or
+        Each test gets another fault, unless it has been disturbed `MAX_ATTEMPTS` times, the fault was stopped, or
         the cluster has not healed.
         """
         if len(fault.targets) == 1:
             # `add` has counted this fault as an attempt, but a disturbed one must not use up the repetitions.
-            self._attempts.subtract(fault.subjects)
-        self._disturbed.update(fault.subjects)
-        self._unclear.update(fault.subjects)
+            self._attempts.subtract(fault.tests)
+        self._disturbed.update(fault.tests)
+        self._unclear.update(fault.tests)
         if not fault.hits_nodes:
-            self.weaknesses.alone.update(fault.subjects)
+            self.weaknesses.alone.update(fault.tests)
         result = shown.result()
         is_final = bool(result.stop_reason or (result.injected and not result.healed))
-        given_up = [subject for subject in fault.subjects if is_final or self._disturbed[subject] >= MAX_ATTEMPTS]
-        for subject in given_up:
-            self.give_up(subject, reason)
+        given_up = [test for test in fault.tests if is_final or self._disturbed[test] >= MAX_ATTEMPTS]
+        for test in given_up:
+            self.give_up(test, reason)
         reason = reason if given_up else f"to be repeated, because {result.interference}"
         self._keep(shown.with_facts(set_aside=SetAside(reason, is_repeated=not given_up)))
 
@@ -401,11 +399,11 @@ class Findings:
                 worst = worst_measurement(row, cell, self._results)
                 if worst is not None and worst.experiment_number == len(self._results):
                     measured = measured_cell(row, cell, self._results, current=True)
-                    self._measured_cells[Subject(row.name, cell.scenario)] = measured
+                    self._measured_cells[PlannedTest(row.name, cell.scenario)] = measured
 
-    def _add_call(self, application: Application, trial: Trial, subject: Subject, *, is_measured: bool) -> None:
+    def _add_call(self, application: Application, trial: Trial, test: PlannedTest, *, is_measured: bool) -> None:
         """Record what a silence has shown: which requests work without the dependency, and whether it is hard."""
-        call, scene = application.call(subject), Scene.of_call(trial, application, subject)
+        call, scene = application.call(test), Scene.of_call(trial, application, test)
         served = needs.served(trial, call.caller)
         self._silenced[call.ends] = dataclasses.replace(
             call,
@@ -413,7 +411,7 @@ class Findings:
             not_needed_by=frozenset(requests.name for requests in needs.independent(scene)),
         )
         if is_measured and (outcome := strengths.measure(scene)):
-            self.calls[subject] = outcome
+            self.calls[test] = outcome
             self._conclusions[-1].measured.dependencies.append(outcome)
 
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.baseline_line import OUTAGE_JITTER_S
 from evenkeel.base.result.matrix import Cell, Scenario
-from evenkeel.base.result.plan import Invariant, Subject, Weakness, WeaknessKind
+from evenkeel.base.result.plan import Invariant, PlannedTest, Weakness, WeaknessKind
 from evenkeel.chaos.checks.outage_limit import Comparison, compare
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic.outages import is_failing
@@ -28,7 +28,7 @@ def exceeded(
     `sightings` has what the fault has shown otherwise. An outage is left out if one of `sightings`, or the outage of a
     dependency, already explains it.
     """
-    over_limit = {cell.subject.service: cell for cell in outcomes if cell.measurement and cell.measurement.over_limit}
+    over_limit = {cell.test.service: cell for cell in outcomes if cell.measurement and cell.measurement.over_limit}
     explained = {*over_limit, *(sighting.weakness.service for sighting in sightings)}
     fault = trial.fault
     if fault.scenario is not None:
@@ -54,10 +54,10 @@ def exceeded(
             if blamed != name and blamed in explained:
                 continue  # they call each other
             text = evidence if blamed == name else f"through {name}, {evidence}"
-            weakness = _weakness(application, blamed, text, {outcome.subject.column: seconds})
+            weakness = _weakness(application, blamed, text, {outcome.test.column: seconds})
             yield Sighting(
                 weakness=replace(weakness, accepted_by="the baseline" if blamed == name and is_in_baseline else ""),
-                subject=outcome.subject if fault.hits_nodes else fault.subject_for(target, target),
+                test=outcome.test if fault.hits_nodes else fault.test_for(target, target),
                 requests=max(trial.of([name]), key=lambda requests: len(trial.failures(requests)), default=None),
                 rivals=targets - {target},
                 is_predicted=is_predicted and blamed == name,
@@ -96,7 +96,7 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
                     weakness=_weakness(
                         application, blamed, f"{evidence}; the limit is {limit_s:g} s", {scenario.label: seconds}
                     ),
-                    subject=fault.subject_for(target, blamed),
+                    test=fault.test_for(target, blamed),
                     requests=requests,
                     rivals=targets - {target},
                     limit_s=limit_s,
@@ -110,13 +110,13 @@ def journey_limit_s(application: Application, fault: PlannedFault, target: str) 
     infinite if one of them has no limit.
     """
     affected = application.affected(fault, target).union(_tested(fault, target)) if fault.scenario else ()
-    cells = [application.cell(Subject(name, fault.scenario)) for name in affected]
+    cells = [application.cell(PlannedTest(name, fault.scenario)) for name in affected]
     return max((inf if cell.allowed_s is None else cell.allowed_s for cell in cells if cell), default=inf)
 
 
 def _tested(fault: PlannedFault, target: str) -> list[str]:
     """Return the services that one target of the fault tests."""
-    return [subject.service for subject in fault.subjects] if fault.hits_nodes else [target]
+    return [test.service for test in fault.tests] if fault.hits_nodes else [target]
 
 
 def _length(seconds: float, cut_short: bool) -> str:
@@ -126,7 +126,7 @@ def _length(seconds: float, cut_short: bool) -> str:
 def is_accepted_doubt(application: Application, outcome: CellOutcome) -> bool:
     """Return whether the cell may still exceed its limit, but the baseline accepts that estimate."""
     is_estimated = bool(outcome.doubt) and outcome.measurement is not None and outcome.cell.exceeds_limit
-    return is_estimated and _is_in_baseline(application, outcome.subject.service, outcome.cell)
+    return is_estimated and _is_in_baseline(application, outcome.test.service, outcome.cell)
 
 
 def _is_in_baseline(application: Application, service: str, cell: Cell) -> bool:

@@ -33,7 +33,7 @@ def independent(scene: Scene) -> list[Requests]:
     trial = scene.trial
     real = [requests for requests in (*trial.of([scene.service]), *scene.own_clients) if requests.may_be_real]
     if trial.fault.kind is not Stage.SILENT:
-        known = scene.application.call(scene.subject).not_needed_by
+        known = scene.application.call(scene.test).not_needed_by
         return [requests for requests in real if requests.name in known]
     late = falling_back_late(scene)
     return [requests for requests in real if requests is late or _succeeds_without(trial, requests)]

@@ -1,6 +1,6 @@
 """Writes, for a weakness, a short pytest file that uses only the public API and fails until the weakness is fixed.
 
-A sighting is the weakness as one fault has shown it. Its `subject` is the test of the plan that the fault ran, and its
+A sighting is the weakness as one fault has shown it. Its `test` is the test of the plan that the fault ran, and its
 `requests` is the client that showed the weakness, if any. A journey is a function of the user that acts as a client,
 and a burst is a number of its calls that overlap.
 """
@@ -15,7 +15,7 @@ from textwrap import fill, indent
 from typing import assert_never
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Invariant, Stage, Subject, Weakness
+from evenkeel.base.result.plan import Invariant, PlannedTest, Stage, Weakness
 from evenkeel.base.result.plan import WeaknessKind as Kind
 from evenkeel.base.wording import relative_path
 from evenkeel.chaos.context.settings import Settings
@@ -155,12 +155,12 @@ def _body(application: Application, sighting: Sighting, settings: Settings) -> l
     fault. An exceeded limit that no client has shown needs only `assert_survives`.
     """
     if sighting.weakness.kind is Kind.LIMIT_EXCEEDED and sighting.requests is None:
-        hit = application.services[sighting.subject.service]
-        return [_call("assert_survives", PROCEDURES[sighting.subject.kind].fault, app=_app(hit))]
+        hit = application.services[sighting.test.service]
+        return [_call("assert_survives", PROCEDURES[sighting.test.kind].fault, app=_app(hit))]
     within, after = _assertions(application, sighting)
     lines = [*_steps(application, sighting, within), *_late_watch(sighting), *after]
     lines = [*_await_probes(application, sighting, lines), *lines]
-    if sighting.is_faint and sighting.weakness.kind in _RACES and sighting.subject.scenario is Scenario.ROLLOUT:
+    if sighting.is_faint and sighting.weakness.kind in _RACES and sighting.test.scenario is Scenario.ROLLOUT:
         lines = [f"for _ in range({RACE_ROUNDS}):  # one rollout may not show this rare failure", *_indented(lines)]
     elif sighting.is_intermittent:
         lines = [f"for _ in range({INTERMITTENT_ROUNDS}):  # not every such fault shows it", *_indented(lines)]
@@ -177,7 +177,7 @@ def _await_probes(application: Application, sighting: Sighting, rest: list[str])
 
     In young pods, such a probe neither does its harm nor cures a stuck process. `rest` is the code that follows.
     """
-    if not (sighting.weakness.kind in _BY_PROBES or durations.meets_liveness_probes(sighting.subject.kind)):
+    if not (sighting.weakness.kind in _BY_PROBES or durations.meets_liveness_probes(sighting.test.kind)):
         return []
     wait = _call("wait_for_container_probes", _app(application.services[sighting.weakness.service]))
     return [f"{_PROBES_S} = {wait}" if any(_PROBES_S in line for line in rest) else wait]
@@ -205,7 +205,7 @@ def _with_client(application: Application, sighting: Sighting, settings: Setting
     requests = sighting.requests
     if requests is None:
         service = application.services[sighting.weakness.service]
-        procedure = PROCEDURES[sighting.subject.kind]
+        procedure = PROCEDURES[sighting.test.kind]
         needs_requests = procedure.is_held or procedure.restarts_container or _is_restart_of_other(sighting)
         return _block(_call("probe", service.row.name), lines) if needs_requests and service.app.service else lines
     if requests.target is not None:
@@ -239,18 +239,18 @@ def _journeys(sighting: Sighting) -> dict[str, str]:
 def _is_restart_of_other(sighting: Sighting) -> bool:
     """Return whether the weakness is about container restarts that the test's `fault.restarts` would not count.
 
-    `fault.restarts` counts only the pods that the test's fault watches. Those are the pods of the subject's service,
+    `fault.restarts` counts only the pods that the test's fault watches. Those are the pods of the test's service,
     except in `Stage.GONE`, where they are the dependency's.
     """
-    subject = sighting.subject
-    is_followed = sighting.weakness.service == subject.service and subject.stage is not Stage.GONE
+    test = sighting.test
+    is_followed = sighting.weakness.service == test.service and test.stage is not Stage.GONE
     return sighting.weakness.kind in _RESTARTS and not is_followed
 
 
 def _steps(application: Application, sighting: Sighting, within: list[str]) -> list[str]:
     """Return the steps of the scenario as code. Each `with` statement encloses all later steps, and then `within`."""
     lines = within
-    for step in reversed(PROCEDURES[sighting.subject.kind].steps):
+    for step in reversed(PROCEDURES[sighting.test.kind].steps):
         if not (step is ScenarioStep.AWAIT_RECOVERY and within):  # `within` has its own waits
             lines = _step(application, sighting, step, lines)
     return lines
@@ -263,20 +263,20 @@ def _step(application: Application, sighting: Sighting, step: ScenarioStep, rest
     starts something, such as a fault, becomes a `with` statement around `rest`. A burst is a number of additional,
     overlapping calls of a journey.
     """
-    subject = sighting.subject
-    service = application.services[subject.service]
+    test = sighting.test
+    service = application.services[test.service]
     bursts = [f"{name}.burst()" for reference, name in _journeys(sighting).items() if reference in sighting.bursts]
     match step:
         case ScenarioStep.DOUBLE_REQUESTS:
             header = f"with {_call('probe', service.row.name)}:  # twice the load"
             return [header, *_indented(rest)] if service.app.service else rest
         case ScenarioStep.INJECT_IN_BURST if bursts:
-            prepared = _fault(application, subject, start=False)
+            prepared = _fault(application, test, start=False)
             return _block(f"{prepared} as fault", [*bursts, "fault.start()", *rest])
         case ScenarioStep.INJECT | ScenarioStep.INJECT_IN_BURST:
-            return _block(f"{_fault(application, subject)} as fault", rest)
+            return _block(f"{_fault(application, test)} as fault", rest)
         case ScenarioStep.INJECT_WITHOUT_DEPENDENCY:
-            called, dependency = application.call(subject).service, application.services[subject.dependency]
+            called, dependency = application.call(test).service, application.services[test.dependency]
             away = _call("patched", f"service/{called}", experiments.NO_ENDPOINTS, app=_app(dependency))
             wait = f"time.sleep({durations.withdrawal_s(application, [called]):.0f})  # until nothing leads to its pods"
             return _block(away, [wait, *_step(application, sighting, ScenarioStep.INJECT, rest)])
@@ -288,11 +288,11 @@ def _step(application: Application, sighting: Sighting, step: ScenarioStep, rest
             return [reason, pause, *rest] if bursts else rest
         case ScenarioStep.HOLD:
             return [_hold(sighting, service), *rest]
-        case ScenarioStep.AWAIT_RECOVERY if subject.stage is Stage.AWAY_AT_START:  # the new pod need not become Ready
+        case ScenarioStep.AWAIT_RECOVERY if test.stage is Stage.AWAY_AT_START:  # the new pod need not become Ready
             attempt = f"time.sleep({durations.start_timeout_s(service):.0f})  # while it tries to start"
             return ["fault.wait_for_new_pods()", attempt, "fault.stop()", *rest]
         case ScenarioStep.AWAIT_RECOVERY:
-            return [_recovery(subject.kind, service), *rest]
+            return [_recovery(test.kind, service), *rest]
         case ScenarioStep.AWAIT_RESPONSES:
             return [_RECOVERS, *rest] if sighting.weakness.invariant is Invariant.BOUNDED_WAITING else rest
         case ScenarioStep.REFUSE | ScenarioStep.AWAIT_QUIET:
@@ -302,21 +302,21 @@ def _step(application: Application, sighting: Sighting, step: ScenarioStep, rest
             assert_never(step)
 
 
-def _fault(application: Application, subject: Subject, **options: bool) -> str:
-    """Return the code of the `chaos.fault(...)` call that injects the subject's fault.
+def _fault(application: Application, test: PlannedTest, **options: bool) -> str:
+    """Return the code of the `chaos.fault(...)` call that injects the test's fault.
 
     A fault on calls names them as `edges`, in the form `caller=dependency`. Any other fault names as `app` the workload
     that it hits. The restart of a prerequisite also names the caller, so that its recovery is awaited.
     """
-    procedure = PROCEDURES[subject.kind]
-    service = application.services[subject.service]
+    procedure = PROCEDURES[test.kind]
+    service = application.services[test.service]
     if procedure.hits is Hits.CALL:
-        dependency = application.call(subject).reference.removeprefix("Service ")
-        edges = [f"{_app(service)}={end}" for end in possible_aliases(application, subject) or [dependency]]
+        dependency = application.call(test).reference.removeprefix("Service ")
+        edges = [f"{_app(service)}={end}" for end in possible_aliases(application, test) or [dependency]]
         return _call("fault", procedure.fault, edges=edges, target=procedure.variant, **options)
     dependencies = {**application.services, **application.prerequisites}
-    hit = dependencies[subject.dependency] if subject.kind in (Stage.GONE, Stage.RESTARTED) else service
-    apps = f"{_app(hit)},{_app(service)}" if subject.kind is Stage.RESTARTED else _app(hit)
+    hit = dependencies[test.dependency] if test.kind in (Stage.GONE, Stage.RESTARTED) else service
+    apps = f"{_app(hit)},{_app(service)}" if test.kind is Stage.RESTARTED else _app(hit)
     return _call("fault", procedure.fault, app=apps, target=procedure.variant, **options)
 
 
@@ -326,14 +326,14 @@ def _hold(sighting: Sighting, caller: Service) -> str:
     If a probe of the container does the harm, the fault outlasts the probes that the pods have when the test runs.
     """
     kind = sighting.weakness.kind
-    if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK) and sighting.subject.stage is Stage.SILENT:
+    if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK) and sighting.test.stage is Stage.SILENT:
         return f"time.sleep({durations.MIN_HOLD_S:.0f})"  # later requests may queue behind calls that do time out
     # A container that its liveness probe kills needs time to stop before the restart shows.
     stop_s = caller.stop_s if kind is Kind.COUPLED_LIVENESS else 0.0
-    hold_s = f"{max(sighting.hold_s, durations.hold_s(caller, sighting.subject.kind) + stop_s):.0f}"
+    hold_s = f"{max(sighting.hold_s, durations.hold_s(caller, sighting.test.kind) + stop_s):.0f}"
     # The loss of responses ends by itself.
-    if kind in _BY_PROBES and sighting.subject.stage is not Stage.LOST_RESPONSES:
-        cache_s = durations.DNS_CACHE_S if sighting.subject.stage is Stage.DNS else 0.0
+    if kind in _BY_PROBES and sighting.test.stage is not Stage.LOST_RESPONSES:
+        cache_s = durations.DNS_CACHE_S if sighting.test.stage is Stage.DNS else 0.0
         hold_s = f"max({hold_s}, {_PROBES_S} + {cache_s + durations.PROBE_MARGIN_S + stop_s:.0f})"
     if kind in _RESTARTS and not _is_restart_of_other(sighting):
         return f"consistently(lambda: fault.restarts == 0, for_s={hold_s})"
@@ -359,7 +359,7 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
     the fault is tested by waiting for recovery: `is_stalled` means that a journey's work is no longer done, and `lasts`
     that the client kept failing. Otherwise, the kind of the weakness decides what is asserted.
     """
-    kind, subject = sighting.weakness.kind, sighting.subject
+    kind, test = sighting.weakness.kind, sighting.test
     service = application.services[sighting.weakness.service]
     if sighting.is_stalled:
         return [], [_RECOVERS, f"time.sleep({durations.RESPOND_WITHIN_S:.0f})  # for reconnecting"]
@@ -385,8 +385,8 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
     if kind is Kind.LIMIT_EXCEEDED:
         # Even without a failure, `max_outage_s` is at least the time between two calls.
         or_short = f" or client.max_outage_s <= {sighting.limit_s:g}" if sighting.limit_s else ""
-        return [_recovery(subject.kind, service), _RECOVERS], [f"assert client.failed == 0{or_short}"]
-    if kind is Kind.READY_TOO_EARLY and (subject.scenario is Scenario.POD or service.replicas < 2):
-        waits = [_recovery(subject.kind, service), f"time.sleep({durations.PROPAGATION_S:.0f})"]
+        return [_recovery(test.kind, service), _RECOVERS], [f"assert client.failed == 0{or_short}"]
+    if kind is Kind.READY_TOO_EARLY and (test.scenario is Scenario.POD or service.replicas < 2):
+        waits = [_recovery(test.kind, service), f"time.sleep({durations.PROPAGATION_S:.0f})"]
         return [*waits, _stays_up(durations.WATCH_S)], []
     return [], [_RECOVERS, "assert client.failed == 0"]

@@ -1,6 +1,6 @@
 """A scene is the part of a trial that concerns one service. Invariants, causes and advice each examine a scene.
 
-A trial is the record of one fault, and a subject is one test of the plan. A target is what the fault hits, and a shared
+A trial is the record of one fault. A target is what the fault hits, and a shared
 fault has several. A `Requests` object is one client with its calls: a probe of one `service`, or the user's own code
 (`is_users`). A journey's `entries` are the services to which it connects, and are empty if that is unknown.
 """
@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from math import inf
 from typing import Any
 
-from evenkeel.base.result.plan import Invariant, Stage, Subject, Weakness, WeaknessKind
+from evenkeel.base.result.plan import Invariant, PlannedTest, Stage, Weakness, WeaknessKind
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge.trial import Requests, Sighting, Trial, outcome
@@ -29,19 +29,19 @@ class Scene:
 
     trial: Trial
     application: Application
-    subject: Subject
+    test: PlannedTest
     service: str
     dependency: str
 
     @classmethod
-    def of_call(cls, trial: Trial, application: Application, subject: Subject) -> Scene:
-        """Return the scene of the caller that `subject` names."""
-        return cls(trial, application, subject, subject.service, subject.dependency)
+    def of_call(cls, trial: Trial, application: Application, test: PlannedTest) -> Scene:
+        """Return the scene of the caller that `test` names."""
+        return cls(trial, application, test, test.service, test.dependency)
 
     @property
     def own_clients(self) -> list[Requests]:
         """The user's journeys and Locust requests that this part of the fault may have disturbed."""
-        return own_clients(self.application, self.trial, self.trial.fault.target_of(self.subject))
+        return own_clients(self.application, self.trial, self.trial.fault.target_of(self.test))
 
     def callers(self) -> Iterator[tuple[str, str]]:
         """Yield a pair (caller, service that it calls) for each direct or indirect caller of the scene's service.
@@ -51,7 +51,7 @@ class Scene:
         """
         fault = self.trial.fault
         callers = self.application.callers_of(self.service)
-        have_own_scenes = {subject.service for subject in fault.subjects if fault.procedure.is_about_callers}
+        have_own_scenes = {test.service for test in fault.tests if fault.procedure.is_about_callers}
         for caller in sorted(callers - have_own_scenes - {self.service}):
             called = callers & {call.dependency for call in self.application.calls if call.caller == caller}
             yield caller, self.service if self.service in called else min(called)
@@ -78,11 +78,11 @@ class Scene:
         workload = self.application.services[service].culprit
         fault = self.trial.fault
         # A fault that makes a dependency's pod vanish tests each caller separately, so the blamed caller is looked up.
-        has_subject_per_caller = fault.kind is Stage.GONE
+        has_test_per_caller = fault.kind is Stage.GONE
         journeys = journeys_through(self.application, self.trial, self.service)
         sighting = Sighting(
             weakness=Weakness(kind, service, dependency, evidence, workload, invariant=invariant),
-            subject=fault.subject_for(self.subject.dependency, service) if has_subject_per_caller else self.subject,
+            test=fault.test_for(self.test.dependency, service) if has_test_per_caller else self.test,
             requests=requests,
             error=usual_error(failed),
             is_advice=invariant is None,
@@ -96,14 +96,14 @@ class Scene:
     def _rivals(self, requests: Requests) -> frozenset[str]:
         if requests.service:
             return self.rivals(requests.service)
-        return suspects(self.application, self.trial.fault, requests) - {self.trial.fault.target_of(self.subject)}
+        return suspects(self.application, self.trial.fault, requests) - {self.trial.fault.target_of(self.test)}
 
     def rivals(self, service: str) -> frozenset[str]:
         """Return the fault's other targets that may have disturbed a service."""
         fault = self.trial.fault
-        if fault.kind is Stage.SILENT and service == self.subject.service:
+        if fault.kind is Stage.SILENT and service == self.test.service:
             return frozenset()  # the callers in a shared silence can't reach each other
-        return self.application.suspects(fault, service) - {fault.target_of(self.subject)}
+        return self.application.suspects(fault, service) - {fault.target_of(self.test)}
 
     def loses_several(self, service: str) -> bool:
         """Return whether the disrupted nodes ran pods of at least two services among `service` and its dependencies."""
@@ -135,11 +135,11 @@ def scenes(trial: Trial, application: Application) -> Iterator[Scene]:
     fault = trial.fault
     for target in fault.targets:
         if fault.procedure.is_about_callers:
-            for subject in fault.subjects_of(target):
-                yield Scene.of_call(trial, application, subject)
+            for test in fault.tests_of(target):
+                yield Scene.of_call(trial, application, test)
         else:
             for service in application.origins(fault, target):
-                yield Scene(trial, application, fault.subject_for(target, service), service, fault.procedure.takes_away)
+                yield Scene(trial, application, fault.test_for(target, service), service, fault.procedure.takes_away)
 
 
 def suspects(application: Application, fault: PlannedFault, requests: Requests) -> frozenset[str]:

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 
 from msgspec.structs import replace
 
-from evenkeel.base.result.plan import Stage, Subject
+from evenkeel.base.result.plan import PlannedTest, Stage
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.chaos.prove.judge.scene import suspects
 from evenkeel.chaos.prove.judge.trial import MIN_CALLS, Trial
@@ -14,27 +14,27 @@ from evenkeel.chaos.prove.plan.measurable import is_user_facing
 from evenkeel.chaos.prove.plan.model import Application
 
 
-def tested_by(application: Application, trial: Trial, subject: Subject) -> Iterator[tuple[str, str]]:
-    """Yield each service that the subject's fault has tested, with the request that did it.
+def tested_by(application: Application, trial: Trial, test: PlannedTest) -> Iterator[tuple[str, str]]:
+    """Yield each service that the test's fault has tested, with the request that did it.
 
     `trial` is the record of the fault. Only real requests count, which show more than that a service is reachable. A
-    request to the subject's service always counts. So does the user's own code, if that service is the application's
+    request to the test's service always counts. So does the user's own code, if that service is the application's
     only entry point.
 
     A caller's request or a journey counts if it failed when only that service was disturbed. A configured address or an
     open connection is not enough, because the request may never use it.
     """
     real = [requests for requests in trial.requests if requests.is_real]
-    yield from ((subject.service, requests.label) for requests in real if requests.service == subject.service)
+    yield from ((test.service, requests.label) for requests in real if requests.service == test.service)
     entry_points = [name for name in application.services if is_user_facing(application, name)]
-    if application.is_whole and entry_points == [subject.service]:  # the user's code has no other way in
-        yield from ((subject.service, requests.name) for requests in real if requests.is_users)
-    if trial.fault.hits_nodes or subject.stage is Stage.AWAY_AT_START:
+    if application.is_whole and entry_points == [test.service]:  # the user's code has no other way in
+        yield from ((test.service, requests.name) for requests in real if requests.is_users)
+    if trial.fault.hits_nodes or test.stage is Stage.AWAY_AT_START:
         return
     for requests in real:
-        has_one_cause = suspects(application, trial.fault, requests) == {trial.fault.target_of(subject)}
+        has_one_cause = suspects(application, trial.fault, requests) == {trial.fault.target_of(test)}
         if has_one_cause and len(trial.failures(requests)) >= MIN_CALLS:
-            yield from ((name, f"through {requests.name}") for name in (subject.service, subject.dependency) if name)
+            yield from ((name, f"through {requests.name}") for name in (test.service, test.dependency) if name)
 
 
 def results(

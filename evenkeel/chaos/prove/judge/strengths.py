@@ -14,7 +14,7 @@ def measure(scene: Scene) -> DependencyOutcome | None:
     requests hang or fail meanwhile. It counts as soft only if the policy defines a probe for the caller, and every
     relevant call has succeeded.
     """
-    trial, call = scene.trial, scene.application.call(scene.subject)
+    trial, call = scene.trial, scene.application.call(scene.test)
     policy_probes = [probe for probe in trial.of([call.caller]) if probe.is_defined and probe.is_real]
     # A caller that had to be restarted did not recover by itself. It counts as recovered if its requests failed during
     # the fault and no longer did at the end.

@@ -14,7 +14,7 @@ from math import inf
 from msgspec import structs
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Subject, Weakness
+from evenkeel.base.result.plan import PlannedTest, Weakness
 from evenkeel.chaos.clients.functions.journeys import Settlement
 from evenkeel.chaos.clients.probes import probes
 from evenkeel.chaos.clients.probes.served import Sent
@@ -264,7 +264,7 @@ class Sighting:
     """A weakness as one fault has shown it, with what a test needs to show it again."""
 
     weakness: Weakness
-    subject: Subject  # the subject whose fault would show the weakness again
+    test: PlannedTest  # the test whose fault would show the weakness again
     requests: Requests | None = None  # the client that showed it
     error: str = ""  # the most frequent error of that client
     lasts: bool = False  # the client kept failing after the fault

@@ -11,7 +11,7 @@ from dataclasses import replace
 from functools import partial
 
 from evenkeel.base.profile import Profile
-from evenkeel.base.result.plan import Omission, Subject, Untested
+from evenkeel.base.result.plan import Omission, PlannedTest, Untested
 from evenkeel.base.wording import one_line
 from evenkeel.chaos.context import monitoring
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -87,7 +87,7 @@ def unknown_calls(application: Application, observations: Observations, declared
     `declared` has the keys of the policy's `dependencies`.
     """
     return [
-        Untested(Subject(name), Omission.NOT_MEASURED, UNOBSERVED)
+        Untested(PlannedTest(name), Omission.NOT_MEASURED, UNOBSERVED)
         for name, service in application.services.items()
         if not service.unsupported_reason and set(service.row.workloads).intersection(observations.unobserved)
         if {name, *service.aliases, *service.row.workloads}.isdisjoint(declared)

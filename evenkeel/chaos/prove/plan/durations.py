@@ -1,6 +1,6 @@
 """Estimates how long a fault takes, from the failure matrix and the timing of the pods.
 
-A fault's targets are what it hits, and its subjects are the tests of the plan that it covers.
+A fault's targets are what it hits, and its tests are the tests of the plan that it covers.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from dataclasses import replace
 from math import inf
 
 from evenkeel.base.result.matrix import Effect, Scenario
-from evenkeel.base.result.plan import Stage, Subject
+from evenkeel.base.result.plan import PlannedTest, Stage
 from evenkeel.chaos.prove.plan.model import Application, FaultKind, PlannedFault, Service
 from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits, ScenarioStep
 from evenkeel.kube.snapshot.views.eviction import DEFAULT_TOLERATION_S
@@ -119,21 +119,21 @@ def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
     matters only for the kinds of fault that take the dependency away from a running caller.
     """
     if fault.kind in (Stage.SILENT, Stage.RESTARTED):
-        return {subject.service for subject in fault.subjects if application.call(subject).breaks_caller}
+        return {test.service for test in fault.tests if application.call(test).breaks_caller}
     if fault.kind in (Stage.SLOW, Stage.LOST_RESPONSES, Stage.AWAY_AT_START, Stage.DNS, Stage.PROCESS):
         return set()
     hit = {name for target in fault.targets for name in application.origins(fault, target)}
     return {call.caller for call in application.calls if call.breaks_caller and call.dependency in hit}
 
 
-def _away_s(application: Application, subject: Subject) -> float:
+def _away_s(application: Application, test: PlannedTest) -> float:
     """Return for how many seconds the dependency stays away while a new pod of the caller starts.
 
     A caller that can serve without the dependency gets its full start timeout. Any other caller is not expected to
     start, and only needs enough time to try.
     """
-    caller = application.services[subject.service]
-    if application.call(subject).serves:
+    caller = application.services[test.service]
+    if application.call(test).serves:
         return start_timeout_s(caller)
     return max(MIN_START_TIMEOUT_S, caller.start_s + caller.stop_s)
 
@@ -144,7 +144,7 @@ def _outages_s(application: Application, fault: PlannedFault) -> list[float | No
     A cell with a `chain` has an outage that a dependency causes. It counts only if the fault hits nodes, because a
     fault on the service's own pods does not hit that dependency.
     """
-    cells = filter(None, map(application.cell, fault.subjects))
+    cells = filter(None, map(application.cell, fault.tests))
     own = (cell for cell in cells if fault.hits_nodes or not cell.chain)
     return [cell.seconds for cell in own if cell.effect in (Effect.PART, Effect.OUT, Effect.STUCK)]
 
@@ -155,13 +155,13 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
     A network filter (`is_held`) stays for a set time. Most other faults stay until the services that they hit have
     recovered, which takes the longer of the estimated outage and the time to replace the pods.
     """
-    callers = [application.services[subject.service] for subject in fault.subjects]
+    callers = [application.services[test.service] for test in fault.tests]
     if fault.procedure.is_held:
         steps = fault.procedure.steps
         return max(hold_s(caller, fault.kind) for caller in callers), sum(_STEPS_S.get(step, 0) for step in steps)
     if fault.kind is Stage.AWAY_AT_START:
         patches_s = withdrawal_s(application, application.called_services(fault)) + 2.0 * len(fault.targets)
-        return max(_away_s(application, subject) for subject in fault.subjects), patches_s
+        return max(_away_s(application, test) for test in fault.tests), patches_s
     if fault.kind is Stage.RESTARTED:
         return MIN_OBSERVATION_S + application.prerequisites[fault.targets[0]].start_s, 0.0
     outages_s = _outages_s(application, fault)

@@ -51,18 +51,18 @@ def plan(settings: Settings, scope: Scope, *, probe_pods: bool) -> tuple[Observa
             "ask for what `evenkeel cluster role` prints, or use probes that have a `url`"
         )
     estimates, profile = estimate(settings, scope), settings.load_profile()
-    subjects = _find_subjects(estimates, settings, profile, rest, probe_pods=probe_pods, all_chosen=bool(scope.name))
+    requests = _find_requests(estimates, settings, profile, rest, probe_pods=probe_pods, all_chosen=bool(scope.name))
     policy_match.require_all(settings, profile, estimates.snapshot)
-    if any(subject.target.api for subject in subjects):
+    if any(request.target.api for request in requests):
         raise UsageError("a URL of the API server's service proxy can't be observed; use the service's own URL")
     services = estimates.application.services
-    unprobed = sorted(services.keys() - {subject.row.name for subject in subjects})
+    unprobed = sorted(services.keys() - {request.row.name for request in requests})
     planned = ObservationPlan(
         cluster=cluster,
         profile=profile,
         matrix=estimates.matrix,
-        subjects=subjects,
-        selectors=_selectors(estimates, subjects),
+        requests=requests,
+        selectors=_selectors(estimates, requests),
         sees_nodes=sees_nodes,
         detection_s=estimates.application.detection_s,
         unprobed=unprobed,
@@ -87,7 +87,7 @@ def _may_list_nodes(rest: Rest) -> bool:
     return True
 
 
-def _find_subjects(
+def _find_requests(
     estimates: Estimates, settings: Settings, profile: Profile, rest: Rest, *, probe_pods: bool, all_chosen: bool
 ) -> list[ObservedRequest]:
     """Return the probes to send: those with an external URL and, with `probe_pods`, those from inside the cluster.
@@ -110,7 +110,7 @@ def _find_subjects(
     inside_routes = [route for route in profile.inside if probe_pods and route != routes.DNS]
     if probe_pods and not inside_routes:
         raise UsageError("--probe-pods: the policy's `inside` has no route to a Service; add `service` to that list")
-    subjects = []
+    requests = []
     for name, service in estimates.application.services.items():
         usable = {
             key: [
@@ -136,7 +136,7 @@ def _find_subjects(
             from_pods = placements.usable(context_of_all, _health_checks(context, name, service.aliases))
             other_ports = _tcp_ports(estimates.snapshot, name)[1:]
         for targets, is_inside in ((outside, False), (from_pods, True)):
-            subjects += [
+            requests += [
                 ObservedRequest(
                     service.row,
                     replace(target, service=name),
@@ -148,18 +148,18 @@ def _find_subjects(
                 )
                 for target in targets
             ]
-    if not subjects and probe_pods:
+    if not requests and probe_pods:
         raise UsageError("no service can be probed: name one or a namespace, or give it `probes` in the policy")
-    if not subjects:
+    if not requests:
         raise UsageError(f"no chosen service has a URL, so nothing would be observed: {HOW_TO_PROBE}")
-    if routes.DNS in profile.inside and any(subject.inside for subject in subjects):
-        subjects.append(_dns(rows, estimates.snapshot, profile))
-    if (count := sum(subject.inside for subject in subjects)) > inside.MAX_TARGETS:
+    if routes.DNS in profile.inside and any(request.inside for request in requests):
+        requests.append(_dns(rows, estimates.snapshot, profile))
+    if (count := sum(request.inside for request in requests)) > inside.MAX_TARGETS:
         raise UsageError(
             f"probe pods send at most {inside.MAX_TARGETS} probes, and these services need {count}; "
             "choose fewer, or set `inside: [service, headless]` in the policy"
         )
-    return subjects
+    return requests
 
 
 def _health_checks(context: ExperimentContext, name: str, aliases: Collection[str]) -> list[Target]:
@@ -187,10 +187,10 @@ def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> Obser
     return ObservedRequest(row, replace(routes.DNS_TARGET, service=DNS_ROW), needs, inside=True)
 
 
-def _selectors(estimates: Estimates, subjects: list[ObservedRequest]) -> Mapping[str, LabelSelector]:
+def _selectors(estimates: Estimates, requests: list[ObservedRequest]) -> Mapping[str, LabelSelector]:
     """Return the pod selector of each probed Service and of each Service that it needs, by NAMESPACE/NAME."""
     # A name without a slash, such as that of the DNS row, is not a Service.
-    names = {name for subject in subjects for name in (subject.row.name, *subject.needs) if "/" in name}
+    names = {name for request in requests for name in (request.row.name, *request.needs) if "/" in name}
     services = {name: estimates.snapshot.get_object(Service, *name.split("/", 1)) for name in names}
     labels = {name: fixed_selector(service) for name, service in services.items() if service is not None}
     return {name: LabelSelector(match_labels=match_labels) for name, match_labels in labels.items() if match_labels}

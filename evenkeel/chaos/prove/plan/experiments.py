@@ -1,6 +1,6 @@
 """Turns a planned fault into blocks, and finds out whether they would be refused.
 
-A block is one injection with its rollback. A subject is one test of the plan. An edge is the calls from a caller to one
+A block is one injection with its rollback. An edge is the calls from a caller to one
 dependency.
 """
 
@@ -12,7 +12,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Stage, Subject
+from evenkeel.base.result.plan import PlannedTest, Stage
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.context.aim import NamedNode, NamedWorkloads, NamedZone
 from evenkeel.chaos.context.edges import Address, NamedEdge, edge_to
@@ -88,7 +88,7 @@ def prepare(
         name: service.app_on(nodes) for name, service in application.services.items() if not service.unsupported_reason
     }
     if planned.procedure.hits is Hits.CALL:
-        edges = [_edge(application, subject) for subject in planned.subjects]
+        edges = [_edge(application, test) for test in planned.tests]
         experiment = replace(experiment, healthy_within_s=CALLER_HEALTHY_WITHIN_S)
         return [Prepared(experiment, replace(settings, app=(), edges=edges), fault)]
     if planned.kind is Stage.GONE:
@@ -96,12 +96,12 @@ def prepare(
     if planned.kind is Stage.RESTARTED:
         awaited = (
             application.prerequisites[planned.targets[0]].app,
-            *(apps[subject.service] for subject in planned.subjects),
+            *(apps[test.service] for test in planned.tests),
         )
         experiment = replace(experiment, observe_s=(experiment.observe_s[0], experiment.healthy_within_s))
         return [Prepared(experiment, replace(settings, app=awaited), fault)]
     if planned.kind is Stage.AWAY_AT_START:
-        callers = tuple(apps[subject.service] for subject in planned.subjects)
+        callers = tuple(apps[test.service] for test in planned.tests)
         restart = replace(experiment, observe_s=(0, planned.recovery_s))
         patches = [_without_endpoints(application, name, settings) for name in application.called_services(planned)]
         return [*patches, Prepared(restart, replace(settings, app=callers, on=NamedWorkloads(callers)), fault)]
@@ -115,7 +115,7 @@ def prepare(
     hit = [name for target in planned.targets for name in application.origins(planned, target)]
     if needs_own_probes(planned, settings):  # the block sends requests itself, besides those of the run's clients
         # The order decides which services are probed if there are too many.
-        names = dict.fromkeys([*hit, *(subject.service for subject in planned.subjects), *apps])
+        names = dict.fromkeys([*hit, *(test.service for test in planned.tests), *apps])
         measured = {name for name in names if apps[name].service and not application.is_unmeasured(name)}
         probed = [apps[name] for name in names if name in measured or name in planned.targets]
         # A service that fails already would leave all the others without a baseline.
@@ -124,7 +124,7 @@ def prepare(
         settings = replace(settings, app=tuple(probed[:MAX_PROBED_SERVICES]))
     else:
         working = [name for name in hit if name in planned.targets or name not in application.failing]
-        named = working or [subject.service for subject in planned.subjects]
+        named = working or [test.service for test in planned.tests]
         settings = replace(settings, app=tuple(apps[name] for name in named))
         experiment = replace(experiment, observe_s=(0, experiment.observe_s[1]))
     if not planned.hits_nodes:
@@ -138,21 +138,21 @@ def prepare(
     return [Prepared(_timed(experiment, planned, settings, remaining_s), settings, fault)]
 
 
-def _edge(application: Application, subject: Subject) -> NamedEdge:
-    edge = edge_to(application.services[subject.service].app, application.call(subject).reference)
-    return replace(edge, observed_with=possible_aliases(application, subject))
+def _edge(application: Application, test: PlannedTest) -> NamedEdge:
+    edge = edge_to(application.services[test.service].app, application.call(test).reference)
+    return replace(edge, observed_with=possible_aliases(application, test))
 
 
-def possible_aliases(application: Application, subject: Subject) -> tuple[Address, ...]:
+def possible_aliases(application: Application, test: PlannedTest) -> tuple[Address, ...]:
     """Return all IP addresses that the caller uses on the dependency's port; none if the dependency has a name.
 
     They may belong to one host, in which case a fault on one of them would only move the calls to another.
     """
-    caller = application.services[subject.service].app
-    calls = [call for call in application.calls if call.caller == subject.service and call.reference]
+    caller = application.services[test.service].app
+    calls = [call for call in application.calls if call.caller == test.service and call.reference]
     ends = {call.dependency: edge_to(caller, call.reference).dependency for call in calls}
     nameless = {name: end for name, end in ends.items() if isinstance(end, Address) and is_ip_address(end.host)}
-    own = nameless.get(subject.dependency)
+    own = nameless.get(test.dependency)
     return tuple(address for address in nameless.values() if own and address.port == own.port)
 
 

@@ -1,6 +1,6 @@
-"""Combines subjects into as few faults as possible, such that each result still has one possible cause.
+"""Combines tests into as few faults as possible, such that each result still has one possible cause.
 
-A subject is one test of the plan. A target is what a fault hits: a service, a node, a zone, or the calls from one
+A target is what a fault hits: a service, a node, a zone, or the calls from one
 service to another. A silence is the fault that drops such calls.
 """
 
@@ -12,38 +12,38 @@ from functools import cache, partial
 from itertools import permutations
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Stage, Subject
+from evenkeel.base.result.plan import PlannedTest, Stage
 from evenkeel.chaos.prove.plan.model import MAX_TARGETS, Application, FaultKind, PlannedFault, hits_nodes
 from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits
 
-Options = Mapping[Subject, Sequence[str]]  # for each subject, the targets of which any one would test it
-Subjects = Mapping[str, Sequence[Subject]]  # for each target, the subjects that it tests
+Options = Mapping[PlannedTest, Sequence[str]]  # for each test, the targets of which any one would test it
+TestsByVictim = Mapping[str, Sequence[PlannedTest]]  # for each target, the tests that it tests
 Rule = Callable[[Sequence[str]], bool]  # whether these targets may share a fault
 
 
 def group(
-    application: Application, kind: FaultKind, options: Options, alone: Collection[Subject] = ()
+    application: Application, kind: FaultKind, options: Options, alone: Collection[PlannedTest] = ()
 ) -> list[PlannedFault]:
-    """Return faults of one kind that test every subject on one of its `options`.
+    """Return faults of one kind that test every test on one of its `options`.
 
-    A subject is one test of the plan, and its options are the targets of which any one would test it. A fault on nodes
+    A test's options are the targets of which any one would test it. A fault on nodes
     or a restart of a prerequisite has one target. For other kinds, each target joins the first fault that has room for
-    it and whose targets are independent of it. The subjects in `alone` share their fault with no other target.
+    it and whose targets are independent of it. The tests in `alone` share their fault with no other target.
     """
     if hits_nodes(kind):
         return _cover(kind, options)
     by_target = _by_target(options)
     if kind is Stage.RESTARTED:
-        return [PlannedFault(kind, (target,), tuple(subjects)) for target, subjects in by_target.items()]
+        return [PlannedFault(kind, (target,), tuple(tests)) for target, tests in by_target.items()]
     is_on_calls = PROCEDURES[kind].hits is Hits.CALL
     order_and_rule = _of_calls if is_on_calls else _of_services
     targets, independent = order_and_rule(application, kind, by_target)
     max_size = MAX_TARGETS if PROCEDURES[kind].is_held else application.max_starts
 
     def may_share(shared: Sequence[str]) -> bool:
-        subjects = [subject for target in shared for subject in by_target[target]]
-        size = len(subjects if kind is Stage.AWAY_AT_START else shared)  # that stage starts a pod of each caller
-        return size <= max_size and not any(subject in alone for subject in subjects) and independent(shared)
+        tests = [test for target in shared for test in by_target[target]]
+        size = len(tests if kind is Stage.AWAY_AT_START else shared)  # that stage starts a pod of each caller
+        return size <= max_size and not any(test in alone for test in tests) and independent(shared)
 
     groups: list[list[str]] = []
     for target in targets:
@@ -52,23 +52,23 @@ def group(
         else:
             fitting.append(target)
     return [
-        PlannedFault(kind, tuple(members), tuple(subject for target in members for subject in by_target[target]))
+        PlannedFault(kind, tuple(members), tuple(test for target in members for test in by_target[target]))
         for members in map(sorted, groups)
     ]
 
 
-def _by_target(options: Options) -> dict[str, list[Subject]]:
-    subjects = defaultdict(list)
-    for subject, targets in options.items():
+def _by_target(options: Options) -> dict[str, list[PlannedTest]]:
+    tests = defaultdict(list)
+    for test, targets in options.items():
         for target in targets:
-            subjects[target].append(subject)
-    return subjects
+            tests[target].append(test)
+    return tests
 
 
 def _cover(kind: FaultKind, options: Options) -> list[PlannedFault]:
-    """Return few faults on nodes or zones that together test all subjects, by a greedy set cover.
+    """Return few faults on nodes or zones that together test all tests, by a greedy set cover.
 
-    A target that is the only option of some subject is chosen first, because it may make other targets unnecessary.
+    A target that is the only option of some test is chosen first, because it may make other targets unnecessary.
     """
     remaining = dict(options)
     faults = []
@@ -77,12 +77,12 @@ def _cover(kind: FaultKind, options: Options) -> list[PlannedFault]:
         unavoidable = {targets[0] for targets in remaining.values() if len(targets) == 1}
         target = max(sorted(unavoidable or by_target), key=lambda name: len(by_target[name]))
         faults.append(PlannedFault(kind, (target,), tuple(by_target[target])))
-        for subject in by_target[target]:
-            del remaining[subject]
+        for test in by_target[target]:
+            del remaining[test]
     return faults
 
 
-def _of_services(application: Application, kind: FaultKind, by_target: Subjects) -> tuple[list[str], Rule]:
+def _of_services(application: Application, kind: FaultKind, by_target: TestsByVictim) -> tuple[list[str], Rule]:
     """Return the services in the order in which to group them, and the rule for which may share a fault.
 
     A service and its dependency are never hit together, because a fault on one can hide or heal the damage to the
@@ -92,7 +92,7 @@ def _of_services(application: Application, kind: FaultKind, by_target: Subjects)
 
     def hit(target: str) -> set[str]:
         """Return the target and, in `AWAY_AT_START`, the callers whose pods the fault replaces."""
-        return {target, *(subject.service for subject in by_target[target] if kind is Stage.AWAY_AT_START)}
+        return {target, *(test.service for test in by_target[target] if kind is Stage.AWAY_AT_START)}
 
     def independent(targets: Sequence[str]) -> bool:
         services = [application.services[target] for target in targets]
@@ -117,13 +117,13 @@ def _share_journey(application: Application, targets: Sequence[str]) -> bool:
     return any(sum(application.may_need(entries, [target]) for target in targets) > 1 for entries in journeys)
 
 
-def _of_calls(application: Application, kind: FaultKind, by_target: Subjects) -> tuple[list[str], Rule]:
+def _of_calls(application: Application, kind: FaultKind, by_target: TestsByVictim) -> tuple[list[str], Rule]:
     """Return the calls in the order in which to group them, and the rule for which may share a fault.
 
     Calls may share a fault if none of their callers can reach another of the callers. In a silence, a path through one
     of the blocked calls does not count.
     """
-    calls = {target: application.call(subjects[0]) for target, subjects in by_target.items()}
+    calls = {target: application.call(tests[0]) for target, tests in by_target.items()}
 
     def independent(targets: Sequence[str]) -> bool:
         shared = [calls[target] for target in targets]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.base.result.plan import Omission, Subject, Untested
+from evenkeel.base.result.plan import Omission, PlannedTest, Untested
 from evenkeel.chaos.prove.plan.model import Application, Clients, hits_nodes
 
 NO_CLIENT = "nothing would measure the fault, because no request to it succeeds"
@@ -18,22 +18,22 @@ def is_user_facing(application: Application, name: str) -> bool:
     return bool(row.probed_as and row.workloads) and (row.entry_point or not is_backend)
 
 
-def unmeasurable(application: Application, clients: Clients, subject: Subject) -> Untested | None:
-    """Return why no client would show what a fault does to the subject's service, or None if some client would.
+def unmeasurable(application: Application, clients: Clients, test: PlannedTest) -> Untested | None:
+    """Return why no client would show what a fault does to the test's service, or None if some client would.
 
     A service is measured by its own requests. Unless the fault hits nodes, a request to one of its callers or a journey
     of the user is enough. The omission `NOT_MEASURED` makes the run incomplete, and `UNSUPPORTED` does not.
     """
-    name = subject.service
+    name = test.service
     if responses := clients.failed_probes.get(name):
         reason = f"its probe fails without any fault ({responses}); correct `probes` in the policy"
-        return Untested(subject, Omission.NOT_MEASURED, reason)
+        return Untested(test, Omission.NOT_MEASURED, reason)
     has_caller = clients.has_own or not clients.serving.isdisjoint(application.callers_of(name))
-    if name in clients.measured or (has_caller and not hits_nodes(subject.kind)):
+    if name in clients.measured or (has_caller and not hits_nodes(test.kind)):
         return None
     has_service = bool(application.services[name].row.probed_as)
     if not has_service:
         # The restarts and the readiness of a worker show how it copes without a dependency.
-        return None if subject.dependency and clients.measured else Untested(subject, Omission.UNSUPPORTED, NO_SERVICE)
+        return None if test.dependency and clients.measured else Untested(test, Omission.UNSUPPORTED, NO_SERVICE)
     is_required = is_user_facing(application, name) and name not in clients.accepted
-    return Untested(subject, Omission.NOT_MEASURED if is_required else Omission.UNSUPPORTED, NO_CLIENT)
+    return Untested(test, Omission.NOT_MEASURED if is_required else Omission.UNSUPPORTED, NO_CLIENT)

@@ -1,6 +1,6 @@
 """What the planner knows about an application, and the plan that it makes.
 
-A subject is one test of the plan, such as a rollout of one service. A target is what a fault hits: a service, a node, a
+A target is what a fault hits: a service, a node, a
 zone, or the calls `caller=dependency`. A `Scenario` is a kind of fault with a column in the failure matrix, and a
 `Stage` is any other kind. A journey is a function of the user that acts as a client.
 """
@@ -16,7 +16,7 @@ from msgspec import structs
 from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import FAULT_KINDS, Cell, Row, Scenario
-from evenkeel.base.result.plan import Stage, Subject, Untested
+from evenkeel.base.result.plan import PlannedTest, Stage, Untested
 from evenkeel.chaos.context import application as workloads
 from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits, Procedure
 from evenkeel.model.impact.outage_limit import ServiceNames
@@ -161,9 +161,9 @@ class ServiceCall:
         kind, _, name = self.reference.partition(" ")
         return name if kind == "Service" else ""
 
-    def subject(self, stage: Stage) -> Subject:
-        """Return the subject for one stage of the dependency."""
-        return Subject(self.caller, dependency=self.dependency, stage=stage)
+    def test(self, stage: Stage) -> PlannedTest:
+        """Return the test for one stage of the dependency."""
+        return PlannedTest(self.caller, dependency=self.dependency, stage=stage)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -201,7 +201,7 @@ class Application:
         """The namespaces of the services."""
         return {name.partition("/")[0] for name in self.services}
 
-    def subjects(self) -> list[Subject]:
+    def tests(self) -> list[PlannedTest]:
         """Return every test that a plan could contain, without duplicates.
 
         Each call is tested with each fault on a dependency. Each service is tested with the loss of a pod, a rollout,
@@ -209,31 +209,31 @@ class Application:
         tested only if the application has all services of its namespaces (`is_whole`).
         """
         rows = [service.row for service in self.services.values()]
-        own = [Subject(row.name, scenario) for row in rows for scenario in (Scenario.POD, Scenario.ROLLOUT)]
-        cells = [Subject(row.name, cell.scenario) for row in rows for cell in row.cells if cell.fault]
+        own = [PlannedTest(row.name, scenario) for row in rows for scenario in (Scenario.POD, Scenario.ROLLOUT)]
+        cells = [PlannedTest(row.name, cell.scenario) for row in rows for cell in row.cells if cell.fault]
         stages = [
-            call.subject(stage)
+            call.test(stage)
             for call in self.calls
             for stage in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES, self.loss_stage(call), Stage.AWAY_AT_START)
         ]
-        crashes = [Subject(row.name, stage=Stage.CRASH) for row in rows if self.is_whole]
+        crashes = [PlannedTest(row.name, stage=Stage.CRASH) for row in rows if self.is_whole]
         crashes += [
-            Subject(name, stage=Stage.PROCESS)
+            PlannedTest(name, stage=Stage.PROCESS)
             for name, service in self.services.items()
             if self.is_whole and not service.is_single_process
         ]
-        lookups = [Subject(call.caller, stage=Stage.DNS) for call in self.calls if self.is_whole]
-        subjects = dict.fromkeys([*stages, *own, *crashes, *lookups, *cells])
-        return [of_workload for subject in subjects for of_workload in self.by_workload(subject)]
+        lookups = [PlannedTest(call.caller, stage=Stage.DNS) for call in self.calls if self.is_whole]
+        tests = dict.fromkeys([*stages, *own, *crashes, *lookups, *cells])
+        return [of_workload for test in tests for of_workload in self.by_workload(test)]
 
-    def by_workload(self, subject: Subject) -> list[Subject]:
-        """Return a subject for each workload of the service whose pods its fault hits, or `subject` if that has one.
+    def by_workload(self, test: PlannedTest) -> list[PlannedTest]:
+        """Return a test for each workload of the service whose pods its fault hits, or `test` if that has one.
 
         A fault on nodes hits whatever runs there, so it is never divided.
         """
-        hit = self.services.get(subject.dependency if subject.kind in _OF_DEPENDENCY else subject.service)
-        members = hit.members if hit and not hits_nodes(subject.kind) else ()
-        return [structs.replace(subject, workload=member) for member in members] or [subject]
+        hit = self.services.get(test.dependency if test.kind in _OF_DEPENDENCY else test.service)
+        members = hit.members if hit and not hits_nodes(test.kind) else ()
+        return [structs.replace(test, workload=member) for member in members] or [test]
 
     def about(self, workload: str) -> Application:
         """Return the application as a fault on `workload` sees it: that workload stands for its Services."""
@@ -251,27 +251,27 @@ class Application:
         """Return whether a service is known to have no working requests of its own."""
         return self.clients is not None and service not in self.clients.measured
 
-    def has_call(self, subject: Subject) -> bool:
-        """Return whether the call that `subject` names is known."""
-        return any(call.ends == (subject.service, subject.dependency) for call in self.calls)
+    def has_call(self, test: PlannedTest) -> bool:
+        """Return whether the call that `test` names is known."""
+        return any(call.ends == (test.service, test.dependency) for call in self.calls)
 
-    def call(self, subject: Subject) -> ServiceCall:
-        """Return the call that `subject` names. Raises `KeyError` if there is none."""
-        return {call.ends: call for call in self.calls}[subject.service, subject.dependency]
+    def call(self, test: PlannedTest) -> ServiceCall:
+        """Return the call that `test` names. Raises `KeyError` if there is none."""
+        return {call.ends: call for call in self.calls}[test.service, test.dependency]
 
-    def cell(self, subject: Subject) -> Cell | None:
-        """Return the cell that `subject` names, if the failure matrix has it."""
-        cells = self.services[subject.service].row.cells if subject.service in self.services else ()
-        return next((cell for cell in cells if cell.scenario is subject.scenario), None)
+    def cell(self, test: PlannedTest) -> Cell | None:
+        """Return the cell that `test` names, if the failure matrix has it."""
+        cells = self.services[test.service].row.cells if test.service in self.services else ()
+        return next((cell for cell in cells if cell.scenario is test.scenario), None)
 
     def limit_s(self, service: str, kind: FaultKind) -> float | None:
         """Return the longest outage that the policy allows a service in a fault of this kind, if it has a limit."""
-        cell = self.cell(Subject(service, kind)) if isinstance(kind, Scenario) else None
+        cell = self.cell(PlannedTest(service, kind)) if isinstance(kind, Scenario) else None
         return None if cell is None else cell.allowed_s
 
-    def revision(self, subject: Subject) -> str:
-        """Return a text that changes when a workload that `subject` is about changes."""
-        names = (subject.service, subject.dependency)
+    def revision(self, test: PlannedTest) -> str:
+        """Return a text that changes when a workload that `test` is about changes."""
+        names = (test.service, test.dependency)
         return "+".join(self.services[name].revision for name in names if name in self.services)
 
     def needs(self, service: str, *, blocked: Collection[ServiceCall] = (), with_soft: bool = False) -> set[str]:
@@ -366,8 +366,8 @@ class Application:
         return frozenset(target for target in fault.targets if not service or service in self.affected(fault, target))
 
     def called_services(self, fault: PlannedFault) -> list[str]:
-        """Return the NAMESPACE/NAME of the Services through which the fault's subjects call their dependencies."""
-        return sorted({self.call(subject).service for subject in fault.subjects})
+        """Return the NAMESPACE/NAME of the Services through which the fault's tests call their dependencies."""
+        return sorted({self.call(test).service for test in fault.tests})
 
 
 class Aim(NamedTuple):
@@ -382,10 +382,10 @@ class Aim(NamedTuple):
     part: str = ""  # which workload is hit, if the target leaves that open
 
     @classmethod
-    def of(cls, subject: Subject, target: str) -> Aim:
-        """Return what a fault on `target` hits in order to test `subject`."""
-        caller = subject.service if subject.kind is Stage.AWAY_AT_START else ""  # its target is the dependency
-        return cls(subject.kind, target, subject.workload or caller)
+    def of(cls, test: PlannedTest, target: str) -> Aim:
+        """Return what a fault on `target` hits in order to test `test`."""
+        caller = test.service if test.kind is Stage.AWAY_AT_START else ""  # its target is the dependency
+        return cls(test.kind, target, test.workload or caller)
 
 
 def hits_nodes(kind: FaultKind) -> bool:
@@ -393,20 +393,20 @@ def hits_nodes(kind: FaultKind) -> bool:
     return isinstance(kind, Scenario) and not kind.traits.hits_one_workload
 
 
-def own_target(subject: Subject) -> str:
-    """Return the target that tests a subject: `caller=dependency` or a service. The subject must not be about nodes."""
-    if PROCEDURES[subject.kind].hits is Hits.CALL:
-        return f"{subject.service}={subject.dependency}"
-    return subject.dependency or subject.service
+def own_target(test: PlannedTest) -> str:
+    """Return the target that tests a test: `caller=dependency` or a service. The test must not be about nodes."""
+    if PROCEDURES[test.kind].hits is Hits.CALL:
+        return f"{test.service}={test.dependency}"
+    return test.dependency or test.service
 
 
 @dataclass(frozen=True)
 class PlannedFault:
-    """One fault with its targets, as in `Aim`, and the subjects that it tests."""
+    """One fault with its targets, as in `Aim`, and the tests that it tests."""
 
     kind: FaultKind
     targets: tuple[str, ...]
-    subjects: tuple[Subject, ...]
+    tests: tuple[PlannedTest, ...]
     outage_s: float = 0.0  # the longest estimated outage; infinite if one does not end by itself
     recovery_s: float = 0.0  # the estimated time for which it stays in place
     seconds: float = 0.0  # the estimated time from its preflight to its result
@@ -423,12 +423,12 @@ class PlannedFault:
     @property
     def aims(self) -> list[Aim]:
         """All that the fault hits."""
-        return list(dict.fromkeys(Aim.of(subject, self.target_of(subject)) for subject in self.subjects))
+        return list(dict.fromkeys(Aim.of(test, self.target_of(test)) for test in self.tests))
 
     @property
     def workload(self) -> str:
         """The workload that it hits, if that shares its Service with others. Such a fault hits no other workload."""
-        return next((subject.workload for subject in self.subjects), "")
+        return next((test.workload for test in self.tests), "")
 
     @property
     def scenario(self) -> Scenario | None:
@@ -445,27 +445,27 @@ class PlannedFault:
         """Whether nodes fail in it without a warning."""
         return self.hits_nodes and self.kind is not Scenario.DRAIN
 
-    def target_of(self, subject: Subject) -> str:
-        """Return the target that tests a subject."""
-        return self.targets[0] if self.hits_nodes else own_target(subject)
+    def target_of(self, test: PlannedTest) -> str:
+        """Return the target that tests a test."""
+        return self.targets[0] if self.hits_nodes else own_target(test)
 
-    def subjects_of(self, target: str) -> tuple[Subject, ...]:
-        """Return the subjects that one of the targets tests."""
-        return tuple(subject for subject in self.subjects if self.target_of(subject) == target)
+    def tests_of(self, target: str) -> tuple[PlannedTest, ...]:
+        """Return the tests that one of the targets tests."""
+        return tuple(test for test in self.tests if self.target_of(test) == target)
 
-    def subject_for(self, target: str, service: str) -> Subject:
-        """Return the subject whose fault would repeat what `target` did to `service`.
+    def test_for(self, target: str, service: str) -> PlannedTest:
+        """Return the test whose fault would repeat what `target` did to `service`.
 
-        Among the subjects of the target, one that is about `service` is preferred.
+        Among the tests of the target, one that is about `service` is preferred.
         """
         if self.hits_nodes:
-            return Subject(service, self.scenario)
-        return min(self.subjects_of(target), key=lambda subject: subject.service != service)
+            return PlannedTest(service, self.scenario)
+        return min(self.tests_of(target), key=lambda test: test.service != service)
 
 
 @dataclass(frozen=True)
 class Plan:
-    """The faults in the order in which they run, and the subjects that none of them tests."""
+    """The faults in the order in which they run, and the tests that none of them tests."""
 
     faults: Sequence[PlannedFault]
     untested: Sequence[Untested]

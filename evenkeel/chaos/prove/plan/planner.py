@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from math import inf
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Omission, Stage, Subject, Tested, Untested
+from evenkeel.base.result.plan import Omission, PlannedTest, Stage, Tested, Untested
 from evenkeel.chaos.prove.plan import durations, grouping, measurable
 from evenkeel.chaos.prove.plan.model import Aim, Application, FaultKind, Plan, PlannedFault
 from evenkeel.chaos.prove.plan.targets import UnsupportedError, targets_for
@@ -17,7 +17,7 @@ from evenkeel.chaos.prove.plan.urgency import urgency
 NO_TIME_REASON = "the fault would not end within --time"
 NO_DEFAULT_TIME_REASON = "the fault would not end within the default time; set --time to allow more, or to accept this"
 
-_Options = dict[tuple[FaultKind, str], dict[Subject, list[str]]]  # by the kind of fault and `Subject.workload`
+_Options = dict[tuple[FaultKind, str], dict[PlannedTest, list[str]]]  # by the kind of fault and `PlannedTest.workload`
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -28,37 +28,37 @@ class Constraints:
     is_default_time: bool = False  # the user has not set `seconds`, and so has not agreed to leave anything out
     refused: Mapping[Aim, tuple[Omission, str]] = field(default_factory=dict)
     unavailable: Mapping[FaultKind, str] = field(default_factory=dict)  # why the cluster has no such fault
-    alone: Collection[Subject] = ()  # these must not share a fault
-    first: Collection[Subject] = ()  # their faults are repetitions, which come first
+    alone: Collection[PlannedTest] = ()  # these must not share a fault
+    first: Collection[PlannedTest] = ()  # their faults are repetitions, which come first
     required: Collection[FaultKind] = ()  # a repetition of such a fault is outside the time limit
     due: Collection[FaultKind] = ()  # one fault of each of these kinds is outside the time limit
     slowdowns: Mapping[FaultKind, float] = field(default_factory=dict)  # measured over estimated duration
-    results: Mapping[Subject, Tested] = field(default_factory=dict)  # of earlier runs, and not expired
+    results: Mapping[PlannedTest, Tested] = field(default_factory=dict)  # of earlier runs, and not expired
 
 
-def make_plan(application: Application, subjects: Iterable[Subject], constraints: Constraints) -> Plan:
-    """Return the plan for `subjects`. Each is either tested by exactly one fault, or listed as untested.
+def make_plan(application: Application, tests: Iterable[PlannedTest], constraints: Constraints) -> Plan:
+    """Return the plan for `tests`. Each is either tested by exactly one fault, or listed as untested.
 
-    A subject is one thing to test: a scenario for one service or for one of its dependencies. Faults that repeat an
-    earlier one come first, then the most urgent, and then those that take the least time per subject. In that order,
+    A test is one thing to test: a scenario for one service or for one of its dependencies. Faults that repeat an
+    earlier one come first, then the most urgent, and then those that take the least time per test. In that order,
     each fault is planned if it fits into the remaining time.
 
     Two sorts of faults are always planned, and use none of that time: the first fault of each kind in
     `constraints.due`, and every repetition of a kind in `constraints.required`.
     """
-    options, untested = _options(application, subjects, constraints)
+    options, untested = _options(application, tests, constraints)
     faults = [
         durations.with_duration(application, fault, constraints.slowdowns.get(kind, 1.0))
-        for (kind, workload), targets_by_subject in options.items()
-        for fault in grouping.group(application.about(workload), kind, targets_by_subject, constraints.alone)
+        for (kind, workload), victims_by_test in options.items()
+        for fault in grouping.group(application.about(workload), kind, victims_by_test, constraints.alone)
     ]
 
     def is_repetition(fault: PlannedFault) -> bool:
-        return any(subject in constraints.first for subject in fault.subjects)
+        return any(test in constraints.first for test in fault.tests)
 
     def priority(fault: PlannedFault) -> tuple[bool, object, float]:
-        most_urgent = min(urgency(application, subject, constraints.results) for subject in fault.subjects)
-        return not is_repetition(fault), most_urgent, fault.seconds / len(fault.subjects)
+        most_urgent = min(urgency(application, test, constraints.results) for test in fault.tests)
+        return not is_repetition(fault), most_urgent, fault.seconds / len(fault.tests)
 
     fitting = []
     due = set(constraints.due)
@@ -71,56 +71,56 @@ def make_plan(application: Application, subjects: Iterable[Subject], constraints
             fitting.append(fault)
             remaining_s -= fault.seconds
         else:
-            untested += [_without_time(application, subject, constraints) for subject in fault.subjects]
+            untested += [_without_time(application, test, constraints) for test in fault.tests]
     return Plan(fitting, untested)
 
 
-def _without_time(application: Application, subject: Subject, constraints: Constraints) -> Untested:
-    if constraints.is_default_time and not _may_stay_untested(application, subject):
-        return Untested(subject, Omission.NOT_MEASURED, NO_DEFAULT_TIME_REASON)
-    return Untested(subject, Omission.NO_TIME, NO_TIME_REASON)
+def _without_time(application: Application, test: PlannedTest, constraints: Constraints) -> Untested:
+    if constraints.is_default_time and not _may_stay_untested(application, test):
+        return Untested(test, Omission.NOT_MEASURED, NO_DEFAULT_TIME_REASON)
+    return Untested(test, Omission.NO_TIME, NO_TIME_REASON)
 
 
-def _may_stay_untested(application: Application, subject: Subject) -> bool:
-    """Return whether the policy accepts that the subject's service, or the one that its fault hits, is not tested."""
+def _may_stay_untested(application: Application, test: PlannedTest) -> bool:
+    """Return whether the policy accepts that the test's service, or the one that its fault hits, is not tested."""
     accepted = application.clients.accepted if application.clients else ()
-    return subject.service in accepted or (subject.kind is Stage.GONE and subject.dependency in accepted)
+    return test.service in accepted or (test.kind is Stage.GONE and test.dependency in accepted)
 
 
 def _options(
-    application: Application, subjects: Iterable[Subject], constraints: Constraints
+    application: Application, tests: Iterable[PlannedTest], constraints: Constraints
 ) -> tuple[_Options, list[Untested]]:
-    """Return the permitted targets of each subject, grouped by what may share a fault, and those that have none.
+    """Return the permitted targets of each test, grouped by what may share a fault, and those that have none.
 
-    A subject (a scenario for one service or dependency) stays untested if no fault can test it, the cluster does not
+    A test stays untested if no fault can test it, the cluster does not
     offer the fault, no client would measure it, or the fault was refused on every one of its targets.
     """
     options: _Options = defaultdict(dict)
     untested = []
     refused = constraints.refused
-    for subject in subjects:
-        if subject.kind is Scenario.ZONE and not application.zones and Scenario.NODE in constraints.unavailable:
+    for test in tests:
+        if test.kind is Scenario.ZONE and not application.zones and Scenario.NODE in constraints.unavailable:
             # An account that may not read the nodes knows no zone, for the same reason that it can't stop a node.
-            untested.append(Untested(subject, Omission.NOT_APPLICABLE, constraints.unavailable[Scenario.NODE]))
+            untested.append(Untested(test, Omission.NOT_APPLICABLE, constraints.unavailable[Scenario.NODE]))
             continue
         try:
-            targets = targets_for(application.about(subject.workload) if subject.workload else application, subject)
+            targets = targets_for(application.about(test.workload) if test.workload else application, test)
         except UnsupportedError as error:
-            omission = Omission.REFUSED if _awaits_repair(application, subject.service) else Omission.UNSUPPORTED
-            untested.append(Untested(subject, omission, str(error)))
+            omission = Omission.REFUSED if _awaits_repair(application, test.service) else Omission.UNSUPPORTED
+            untested.append(Untested(test, omission, str(error)))
             continue
-        if reason := constraints.unavailable.get(subject.kind):
-            untested.append(Untested(subject, Omission.NOT_APPLICABLE, reason))
-        elif application.clients and (omitted := measurable.unmeasurable(application, application.clients, subject)):
+        if reason := constraints.unavailable.get(test.kind):
+            untested.append(Untested(test, Omission.NOT_APPLICABLE, reason))
+        elif application.clients and (omitted := measurable.unmeasurable(application, application.clients, test)):
             untested.append(omitted)
-        elif permitted := [target for target in targets if Aim.of(subject, target) not in refused]:
-            options[subject.kind, subject.workload][subject] = permitted
+        elif permitted := [target for target in targets if Aim.of(test, target) not in refused]:
+            options[test.kind, test.workload][test] = permitted
         else:
-            untested.append(Untested(subject, *refused[Aim.of(subject, targets[0])]))
+            untested.append(Untested(test, *refused[Aim.of(test, targets[0])]))
     # A refusal makes the run incomplete, which it must not do for a service that the policy allows to stay untested.
     return options, [
-        Untested(omitted.subject, Omission.UNSUPPORTED, omitted.reason)
-        if omitted.omission is Omission.REFUSED and _may_stay_untested(application, omitted.subject)
+        Untested(omitted.test, Omission.UNSUPPORTED, omitted.reason)
+        if omitted.omission is Omission.REFUSED and _may_stay_untested(application, omitted.test)
         else omitted
         for omitted in untested
     ]

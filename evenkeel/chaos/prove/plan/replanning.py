@@ -1,6 +1,6 @@
 """Keeps the plan in step with the cluster: estimates again after each fault, and avoids what would be refused.
 
-A subject is one test of the plan. An `Aim` is one target of a fault together with the kind of the fault. A dry run
+An `Aim` is one target of a fault together with the kind of the fault. A dry run
 makes a fault's safety checks without injecting it.
 """
 
@@ -9,7 +9,7 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Collection, Iterable, Sequence
 
-from evenkeel.base.result.plan import Omission, Subject, Tested
+from evenkeel.base.result.plan import Omission, PlannedTest, Tested
 from evenkeel.base.timing import clock
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -44,7 +44,7 @@ class Replanner:
         self.unavailable: dict[FaultKind, str] = {}
         self._rights_advice = rights_advice
         self._unhealthy = {NODES}  # no dry run waits for these services again, nor for nodes that were never healthy
-        self._alone: set[Subject] = set()
+        self._alone: set[PlannedTest] = set()
         self._slowdowns: dict[FaultKind, float] = {}
         self._dry_runs: dict[tuple[Aim, ...], runner.DryRun] = {}
 
@@ -56,11 +56,11 @@ class Replanner:
     def plan(
         self,
         application: Application,
-        subjects: Collection[Subject],
+        tests: Collection[PlannedTest],
         checked: int | None = None,
-        first: Collection[Subject] = (),
+        first: Collection[PlannedTest] = (),
     ) -> Plan:
-        """Return a plan for `subjects`, in which the faults of the subjects in `first` come first. This only reads.
+        """Return a plan for `tests`, in which the faults of the tests in `first` come first. This only reads.
 
         The first `checked` faults, or all faults if it is None, get a dry run. If a dry run is refused, the plan is
         made again without the refused targets.
@@ -69,7 +69,7 @@ class Replanner:
             ClusterError: The cluster can't be read.
         """
         if checked is None:
-            self._exclude_unavailable_scenarios(application, subjects)
+            self._exclude_unavailable_scenarios(application, tests)
         results = current_results(application, self._earlier)
         while True:
             constraints = Constraints(
@@ -84,7 +84,7 @@ class Replanner:
                 slowdowns=self._slowdowns,
                 results=results,
             )
-            plan = make_plan(application, subjects, constraints)
+            plan = make_plan(application, tests, constraints)
             unchecked = [fault for fault in plan.faults[:checked] if tuple(fault.aims) not in self._dry_runs]
             refused = next(
                 (fault for fault in plan.faults[:checked] if self.dry_run(application, fault).refusals), None
@@ -95,12 +95,12 @@ class Replanner:
             elif not unchecked:
                 return plan
 
-    def _exclude_unavailable_scenarios(self, application: Application, subjects: Collection[Subject]) -> None:
+    def _exclude_unavailable_scenarios(self, application: Application, tests: Collection[PlannedTest]) -> None:
         """Mark the kinds of fault that this cluster or account can't run as unavailable, by one dry run of each kind.
 
-        Otherwise their subjects could be reported as left out for lack of time, although more time would not help.
+        Otherwise their tests could be reported as left out for lack of time, although more time would not help.
         """
-        faults = make_plan(application, subjects, Constraints(unavailable=self.unavailable)).faults
+        faults = make_plan(application, tests, Constraints(unavailable=self.unavailable)).faults
         for kind, fault in {fault.kind: fault for fault in reversed(faults)}.items():
             dry_run = self.dry_run(application, fault)
             if dry_run.not_applicable:
@@ -133,12 +133,12 @@ class Replanner:
         """Keep a refused fault out of later plans.
 
         Each of its aims gets a dry run of its own, and is excluded if that is refused. If every one is accepted alone,
-        the subjects get separate faults instead.
+        the tests get separate faults instead.
         """
         are_all_accepted_alone = True
         for aim in fault.aims:
-            subjects = tuple(subject for subject in fault.subjects_of(aim.target) if Aim.of(subject, aim.target) == aim)
-            dry_run = self.dry_run(application, dataclasses.replace(fault, targets=(aim.target,), subjects=subjects))
+            tests = tuple(test for test in fault.tests_of(aim.target) if Aim.of(test, aim.target) == aim)
+            dry_run = self.dry_run(application, dataclasses.replace(fault, targets=(aim.target,), tests=tests))
             are_all_accepted_alone &= not dry_run.refusals
             if dry_run.lacks_rights:
                 self._refused[aim] = Omission.NOT_APPLICABLE, self._rights_advice
@@ -146,11 +146,11 @@ class Replanner:
                 omission = Omission.NOT_APPLICABLE if dry_run.not_applicable else Omission.REFUSED
                 self._refused[aim] = omission, "; ".join(dry_run.refusals)
         if are_all_accepted_alone:
-            self.separate(fault.subjects)
+            self.separate(fault.tests)
 
-    def separate(self, subjects: Iterable[Subject]) -> None:
-        """Give each of `subjects` a fault of its own from now on."""
-        self._alone.update(subjects)
+    def separate(self, tests: Iterable[PlannedTest]) -> None:
+        """Give each of `tests` a fault of its own from now on."""
+        self._alone.update(tests)
 
     def credit(self, fault: PlannedFault, seconds: float) -> None:
         """Note that a required fault has run, and move the deadline by its `seconds`."""

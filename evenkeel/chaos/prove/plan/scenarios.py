@@ -51,7 +51,7 @@ class Procedure:
     replaces_pods: bool = False  # so replacing the target's pods once more is no cure
     restarts_container: bool = False  # the kubelet's back-off grows with each restart, so the outage fills no cell
     is_planned: bool = False  # it is routine maintenance, in which a replicated service may fail no request
-    is_about_callers: bool = False  # each subject's caller is judged, and not the target itself
+    is_about_callers: bool = False  # each test's caller is judged, and not the target itself
     takes_away: str = ""  # what the target has to do without, if that is no service
     hold_s: float = 0.0  # 0: until each liveness and readiness probe of the callers can have failed
 

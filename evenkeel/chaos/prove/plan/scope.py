@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Matrix, Row, Scenario
-from evenkeel.base.result.plan import Stage, Subject
+from evenkeel.base.result.plan import PlannedTest, Stage
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps.preparation import BASE_PERMISSIONS, role_command
@@ -67,14 +67,14 @@ class Scope:
             raise UsageError(f"namespace {self.name} has nothing to test: {estimates.reason or 'no workload'}")
         return [rows[self.service]] if self.service else list(rows.values())
 
-    def subjects(self, application: Application) -> list[Subject]:
-        """Return the subjects of the selected scenarios."""
-        return list(filter(self.selects, application.subjects()))
+    def tests(self, application: Application) -> list[PlannedTest]:
+        """Return the tests of the selected scenarios."""
+        return list(filter(self.selects, application.tests()))
 
-    def selects(self, subject: Subject) -> bool:
-        """Return whether the subject belongs to a selected scenario."""
+    def selects(self, test: PlannedTest) -> bool:
+        """Return whether the test belongs to a selected scenario."""
         names = {*self.columns, *(scenario.label for scenario in Scenario if scenario.value in self.columns)}
-        return not names or subject.column in names
+        return not names or test.column in names
 
     def check(self, application: Application) -> None:
         """Raise `UsageError` if no service can be tested, or a selected scenario does not exist.
@@ -86,11 +86,11 @@ class Scope:
         if all(service.unsupported_reason and not service.is_isolated for service in application.services.values()):
             reasons = (f"{name}: {service.unsupported_reason}" for name, service in application.services.items())
             raise UsageError(f"no fault can test {'; '.join(reasons)}")
-        subjects = application.subjects()
+        tests = application.tests()
         choices = dict.fromkeys(
-            [*(subject.column for subject in subjects), *(["dependency", Stage.DNS.value] if self.namespaces else [])]
+            [*(test.column for test in tests), *(["dependency", Stage.DNS.value] if self.namespaces else [])]
         )
-        aliases = {subject.scenario.value for subject in subjects if subject.scenario is not None}
+        aliases = {test.scenario.value for test in tests if test.scenario is not None}
         for column in self.columns:
             if column not in choices and column not in aliases:
                 raise UsageError(f"--scenario {column}: choose from {', '.join(choices)}")

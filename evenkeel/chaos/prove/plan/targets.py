@@ -1,6 +1,6 @@
-"""Finds the targets on which a fault tests a subject the way that its estimate assumes.
+"""Finds the targets on which a fault tests a test the way that its estimate assumes.
 
-A subject is one test of the plan: a kind of fault for one service, or for one of its dependencies.
+A test is one test of the plan: a kind of fault for one service, or for one of its dependencies.
 """
 
 from __future__ import annotations
@@ -9,43 +9,43 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
 from evenkeel.base.result.measurement import estimate_for_target, is_worst_case
-from evenkeel.base.result.plan import Stage, Subject
+from evenkeel.base.result.plan import PlannedTest, Stage
 from evenkeel.chaos.context.application import TEMPLATE_KINDS
 from evenkeel.chaos.prove.plan.model import Application, Service, hits_nodes, own_target
 
 
 class UnsupportedError(Exception):
-    """No fault can test the subject. The message says why."""
+    """No fault can test the test. The message says why."""
 
 
-def targets_for(application: Application, subject: Subject) -> list[str]:
-    """Return the targets on which a fault would test `subject`. A fault on any one of them is enough.
+def targets_for(application: Application, test: PlannedTest) -> list[str]:
+    """Return the targets on which a fault would test `test`. A fault on any one of them is enough.
 
-    A subject is a scenario for one service or dependency. For a fault on nodes, the targets are names of nodes or
+    For a fault on nodes, the targets are names of nodes or
     zones. Any other fault has one target: the name of a service, or `caller=dependency`.
 
     Raises:
         UnsupportedError: There is none.
     """
-    service = application.services.get(subject.service)
-    is_current = subject in application.by_workload(replace(subject, workload=""))
-    if service is None or not is_current or (subject.dependency and not application.has_call(subject)):
+    service = application.services.get(test.service)
+    is_current = test in application.by_workload(replace(test, workload=""))
+    if service is None or not is_current or (test.dependency and not application.has_call(test)):
         raise UnsupportedError("it has disappeared during the run")
     if service.unsupported_reason:
         raise UnsupportedError(service.unsupported_reason)
-    if subject.kind in (Stage.GONE, Stage.AWAY_AT_START):
-        _require_own(application, subject)
-    elif subject.kind is Stage.RESTARTED:
-        _require_restartable(application.prerequisites.get(subject.dependency))
-    elif subject.dependency and not application.call(subject).reference:
+    if test.kind in (Stage.GONE, Stage.AWAY_AT_START):
+        _require_own(application, test)
+    elif test.kind is Stage.RESTARTED:
+        _require_restartable(application.prerequisites.get(test.dependency))
+    elif test.dependency and not application.call(test).reference:
         raise UnsupportedError("no Service selects the dependency, so the calls to it can't be disturbed")
-    if subject.scenario is Scenario.ROLLOUT and service.kind not in TEMPLATE_KINDS:
+    if test.scenario is Scenario.ROLLOUT and service.kind not in TEMPLATE_KINDS:
         raise UnsupportedError(f"a {service.kind} has no pod template to change; test its update with `chaos.patched`")
-    if not hits_nodes(subject.kind):
-        return [own_target(subject)]
+    if not hits_nodes(test.kind):
+        return [own_target(test)]
     if not service.row.probed_as:
         raise UnsupportedError("no Service selects its pods, so a fault on nodes would measure nothing of it")
-    if (cell := application.cell(subject)) is None:
+    if (cell := application.cell(test)) is None:
         raise UnsupportedError("the failure matrix no longer has that cell")
     return _nodes_or_zones(application, service.nodes, cell)
 
@@ -60,17 +60,17 @@ def _require_restartable(prerequisite: Service | None) -> None:
         raise UnsupportedError("a restart would erase the prerequisite's files; give it a volume, such as an emptyDir")
 
 
-def _require_own(application: Application, subject: Subject) -> None:
-    """Raise `UnsupportedError` unless the subject's dependency is a service under test that can be taken away."""
-    if subject.dependency in application.prerequisites:
+def _require_own(application: Application, test: PlannedTest) -> None:
+    """Raise `UnsupportedError` unless the test's dependency is a service under test that can be taken away."""
+    if test.dependency in application.prerequisites:
         raise UnsupportedError("a prerequisite is only made silent and slow, and restarted")
-    dependency = application.services.get(subject.dependency)
+    dependency = application.services.get(test.dependency)
     if dependency is None:
         raise UnsupportedError("the dependency is outside the namespace, so only the calls to it are disturbed")
     if dependency.unsupported_reason:
         raise UnsupportedError(dependency.unsupported_reason)
-    call = application.call(subject)
-    if subject.kind is Stage.AWAY_AT_START and (call.to_pods or not call.service):
+    call = application.call(test)
+    if test.kind is Stage.AWAY_AT_START and (call.to_pods or not call.service):
         raise UnsupportedError("the dependency is not called through one Service")
 
 

@@ -1,6 +1,6 @@
-"""Decides which subjects are tested first, from their estimates and the results of earlier runs.
+"""Decides which tests are tested first, from their estimates and the results of earlier runs.
 
-A subject is one test of the plan. A silence is the fault that drops a service's calls to one dependency. Some other
+A silence is the fault that drops a service's calls to one dependency. Some other
 faults on that dependency (stages) can be judged only after it.
 """
 
@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.result.matrix import Effect
-from evenkeel.base.result.plan import Stage, Subject, Tested
+from evenkeel.base.result.plan import PlannedTest, Stage, Tested
 from evenkeel.chaos.prove.plan.model import Application, FaultKind, hits_nodes
 from evenkeel.chaos.prove.plan.scenarios import JUDGED_BY_SILENCE, PROCEDURES
 
@@ -21,7 +21,7 @@ ORDER: list[FaultKind] = [kind for kind in PROCEDURES if not hits_nodes(kind) an
 
 
 class Urgency(IntEnum):
-    """The reasons to test a subject, the most urgent first."""
+    """The reasons to test a test, the most urgent first."""
 
     UNKNOWN = auto()  # only a fault can tell
     ESTIMATED = auto()
@@ -29,37 +29,39 @@ class Urgency(IntEnum):
     TESTED_BEFORE = auto()
 
 
-def current_results(application: Application, results: Iterable[Tested]) -> dict[Subject, Tested]:
-    """Return the latest result of each subject, unless a workload that it is about has changed since."""
-    latest = {result.subject: result for result in sorted(results, key=lambda result: result.at)}
-    return {subject: result for subject, result in latest.items() if result.revision == application.revision(subject)}
+def current_results(application: Application, results: Iterable[Tested]) -> dict[PlannedTest, Tested]:
+    """Return the latest result of each test, unless a workload that it is about has changed since."""
+    latest = {result.test: result for result in sorted(results, key=lambda result: result.at)}
+    return {test: result for test, result in latest.items() if result.revision == application.revision(test)}
 
 
-def urgency(application: Application, subject: Subject, results: Mapping[Subject, Tested]) -> tuple[Urgency, str, int]:
-    """Return a key that sorts the most urgent subject first. `results` is that of `current_results`.
+def urgency(
+    application: Application, test: PlannedTest, results: Mapping[PlannedTest, Tested]
+) -> tuple[Urgency, str, int]:
+    """Return a key that sorts the most urgent test first. `results` is that of `current_results`.
 
     A silence is as urgent as the most urgent stage that needs its result, so that the silence runs before that stage.
     """
-    key = _own_urgency(application, subject, results)
-    if subject.stage is not Stage.SILENT:
+    key = _own_urgency(application, test, results)
+    if test.stage is not Stage.SILENT:
         return key
-    stages = [*JUDGED_BY_SILENCE, *([Stage.AWAY_AT_START] if subject.dependency in application.services else [])]
-    later = (_own_urgency(application, replace(subject, stage=stage), results) for stage in stages)
+    stages = [*JUDGED_BY_SILENCE, *([Stage.AWAY_AT_START] if test.dependency in application.services else [])]
+    later = (_own_urgency(application, replace(test, stage=stage), results) for stage in stages)
     # Take over the urgency of a later stage, but keep the silence's own, earlier position (`key[2]`).
     return min(key, *((tier, at, key[2]) for tier, at, _ in later))
 
 
 def _own_urgency(
-    application: Application, subject: Subject, results: Mapping[Subject, Tested]
+    application: Application, test: PlannedTest, results: Mapping[PlannedTest, Tested]
 ) -> tuple[Urgency, str, int]:
-    """Return the subject's tier, the timestamp of its earlier result if any, and the position of its kind in a plan."""
-    order = ORDER.index(subject.kind) if subject.kind in ORDER else len(ORDER)
-    if result := results.get(subject):
+    """Return the test's tier, the timestamp of its earlier result if any, and the position of its kind in a plan."""
+    order = ORDER.index(test.kind) if test.kind in ORDER else len(ORDER)
+    if result := results.get(test):
         return Urgency.FAILED_BEFORE if result.verdict is Verdict.FAIL else Urgency.TESTED_BEFORE, result.at, order
-    if subject.kind is Stage.RESTARTED:  # last, because no other fault could follow if a stand-in lost its data
+    if test.kind is Stage.RESTARTED:  # last, because no other fault could follow if a stand-in lost its data
         return Urgency.ESTIMATED, "", order + 1
-    cell = application.cell(subject)
+    cell = application.cell(test)
     has_firm_estimate = (
-        hits_nodes(subject.kind) and cell is not None and cell.effect is not Effect.UNKNOWN and not cell.possible
+        hits_nodes(test.kind) and cell is not None and cell.effect is not Effect.UNKNOWN and not cell.possible
     )
     return Urgency.ESTIMATED if has_firm_estimate else Urgency.UNKNOWN, "", order

@@ -18,7 +18,7 @@ from msgspec import structs
 from evenkeel.base import progress
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.model import EPISODE_GAP_S
-from evenkeel.base.result.plan import Stage, Subject
+from evenkeel.base.result.plan import PlannedTest, Stage
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import ongoing_outages, starvation
@@ -67,11 +67,11 @@ UNFINISHED = "the rollout did not finish in time; see why its new pods are not R
 
 
 class UnmeasuredError(Exception):
-    """A fault was not injected, because the clients of these subjects have stopped working."""
+    """A fault was not injected, because the clients of these tests have stopped working."""
 
-    def __init__(self, subjects: Sequence[Subject], reason: str = STILL_FAILING) -> None:
+    def __init__(self, tests: Sequence[PlannedTest], reason: str = STILL_FAILING) -> None:
         super().__init__(reason)
-        self.subjects = subjects
+        self.tests = tests
 
 
 @dataclass
@@ -127,12 +127,12 @@ class Executor:
 
         Raises:
             ClusterError: The cluster can't be read, or the clients can't be started.
-            UnmeasuredError: Nothing would measure some of its subjects.
+            UnmeasuredError: Nothing would measure some of its tests.
         """
         traffic = self.traffic
         asked = clock.now()
         if reason := starts.await_liveness_probes(traffic.context, application, fault, remaining_s):
-            raise UnmeasuredError(fault.subjects, reason)
+            raise UnmeasuredError(fault.tests, reason)
         remaining_s -= clock.now() - asked
         with ExitStack() as stack:
             traffic.keep_sending(application.nodes_of(fault))
@@ -217,7 +217,7 @@ class Executor:
     def _require_no_throttling(self, application: Application, fault: PlannedFault) -> None:
         """Raise `UnmeasuredError` if a rate limit holds back a client that reaches one of the fault's services."""
         for requests in (requests for requests in self.traffic.requests() if requests.is_throttled):
-            reached = [subject for subject in fault.subjects if _may_reach(application, requests, subject.service)]
+            reached = [test for test in fault.tests if _may_reach(application, requests, test.service)]
             if reached:
                 raise UnmeasuredError(reached, coverage.describe_throttling(requests))
 
@@ -225,7 +225,7 @@ class Executor:
         """Raise `UnmeasuredError` if a journey that may need one of the fault's services is not working.
 
         `steady` has the names of the working clients. If a journey has been given up, the error also lists all other
-        subjects of the services that the journey may need, so that they get no later fault either.
+        tests of the services that the journey may need, so that they get no later fault either.
         """
 
         def needed_by(journeys: Iterable[str]) -> set[str]:
@@ -233,15 +233,13 @@ class Executor:
 
         given_up = needed_by(self.traffic.given_up)
         unmeasured = given_up | needed_by({client.name for client in self.traffic.requests()} - steady)
-        if subjects := [subject for subject in fault.subjects if subject.service in unmeasured]:
-            raise UnmeasuredError(
-                [*subjects, *(later for later in application.subjects() if later.service in given_up)]
-            )
+        if tests := [test for test in fault.tests if test.service in unmeasured]:
+            raise UnmeasuredError([*tests, *(later for later in application.tests() if later.service in given_up)])
 
     def _require_clients(
         self, application: Application, clients: Clients, fault: PlannedFault, steady: set[str]
     ) -> None:
-        """Raise `UnmeasuredError` if the clients named in `steady` can't measure some of the fault's subjects.
+        """Raise `UnmeasuredError` if the clients named in `steady` can't measure some of the fault's tests.
 
         `clients` says what could be measured at the start of the run. It is first narrowed to the clients that work
         now.
@@ -250,10 +248,8 @@ class Executor:
         names = {requests.service for requests in working}
         has_own = any(requests.is_users for requests in working)
         clients = replace(clients, measured=clients.measured & names, serving=clients.serving & names, has_own=has_own)
-        if subjects := [
-            subject for subject in fault.subjects if measurable.unmeasurable(application, clients, subject)
-        ]:
-            raise UnmeasuredError(subjects)
+        if tests := [test for test in fault.tests if measurable.unmeasurable(application, clients, test)]:
+            raise UnmeasuredError(tests)
 
     def _liveness_kills(self, application: Application) -> Counter[str]:
         rest = self.traffic.context.rest
@@ -310,7 +306,7 @@ class Executor:
         application, fault, block = performance.application, performance.fault, performance.block
         match step:
             case ScenarioStep.DOUBLE_REQUESTS:
-                performance.stack.enter_context(self.traffic.doubled([subject.service for subject in fault.subjects]))
+                performance.stack.enter_context(self.traffic.doubled([test.service for test in fault.tests]))
             case ScenarioStep.INJECT:
                 self._inject(performance, lambda: None)
             case ScenarioStep.INJECT_IN_BURST:

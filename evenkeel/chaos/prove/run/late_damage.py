@@ -1,6 +1,6 @@
 """Notices a service that breaks only some time after a fault, while the run has gone on to other services.
 
-A `trial` is the record of one fault, a subject is one test of the plan, and a sighting is a weakness that is not yet
+A `trial` is the record of one fault, and a sighting is a weakness that is not yet
 confirmed. A bystander is a service that failed during a fault although it is not known to need the fault's target.
 """
 
@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from evenkeel.base.result.plan import Invariant, Subject, Weakness, WeaknessKind
+from evenkeel.base.result.plan import Invariant, PlannedTest, Weakness, WeaknessKind
 from evenkeel.chaos.prove.judge import control_group
 from evenkeel.chaos.prove.judge.trial import Sighting, Trial
 from evenkeel.chaos.prove.plan.durations import WATCH_S
@@ -20,7 +20,7 @@ LAST_WATCH_S = 20.0  # after the last fault, which no other follows
 
 
 class _Disturbance(NamedTuple):
-    subject: Subject
+    test: PlannedTest
     experiment: int
     healthy: float
 
@@ -47,8 +47,8 @@ class LateDamage:
         self._bystanders = {caller for name in suspects for caller in application.callers_of(name)}
         for target in trial.fault.targets:
             for service in application.affected(trial.fault, target):
-                subject = trial.fault.subject_for(target, service)
-                self._latest[service] = _Disturbance(subject, experiment, trial.healthy)
+                test = trial.fault.test_for(target, service)
+                self._latest[service] = _Disturbance(test, experiment, trial.healthy)
 
     def sightings(self, application: Application) -> Iterator[Sighting]:
         """Restart the services that had recovered and keep failing now, and yield a weakness for each.
@@ -69,11 +69,11 @@ class LateDamage:
         for service, has_helped in self._repairer.restart(application, requests).items():
             if service not in self._latest:
                 continue  # it has failed as a bystander of the latest fault
-            subject, experiment, healthy = self._latest[service]
+            test, experiment, healthy = self._latest[service]
             first = next(call for call in requests[service].history.calls if call.error)
             after_s = max(0.0, first.start - healthy)
             # If that fault hit another service, this one was disturbed as its caller.
-            dependency = subject.dependency or (subject.service if subject.service != service else "")
+            dependency = test.dependency or (test.service if test.service != service else "")
             yield Sighting(
                 weakness=Weakness(
                     WeaknessKind.NO_RECOVERY,
@@ -84,7 +84,7 @@ class LateDamage:
                     experiments=[experiment],
                     invariant=Invariant.RECOVERY,
                 ),
-                subject=subject,
+                test=test,
                 requests=requests[service],
                 lasts=True,
                 watch_s=after_s + WATCH_S,

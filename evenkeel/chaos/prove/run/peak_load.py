@@ -73,7 +73,7 @@ def offer(estimates: Estimates, fault: PlannedFault, settings: Settings) -> Offe
     Raises:
         ClusterError: The cluster can't be read.
     """
-    cells = filter(None, map(estimates.application.cell, fault.subjects))
+    cells = filter(None, map(estimates.application.cell, fault.tests))
     overloaded = {cell.causes[0].object for cell in cells if cell.causes and cell.causes[0].code is CauseCode.OVERLOAD}
     loads = {workload: load for workload, load in estimates.loads.items() if workload in overloaded}
     if not loads:

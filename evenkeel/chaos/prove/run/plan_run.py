@@ -1,6 +1,6 @@
 """Runs the faults of a plan one after the other, and plans the rest again with what each has shown.
 
-A subject is one test of the plan, and a sighting is a weakness as one fault has shown it. A silence is the fault that
+A sighting is a weakness as one fault has shown it. A silence is the fault that
 drops a service's calls to one dependency. Late damage is a failure that shows only after a service seemed to have
 recovered.
 """
@@ -22,7 +22,7 @@ from evenkeel.base import progress
 from evenkeel.base.result.dependencies import Observations
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.measurement import TRAFFIC_KIND
-from evenkeel.base.result.plan import Omission, Stage, Subject, Untested, Weakness
+from evenkeel.base.result.plan import Omission, PlannedTest, Stage, Untested, Weakness
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.base.timing import clock
@@ -162,7 +162,7 @@ class PlanRun:
         With `expected`, return instead the forecast from the services' responses before the first fault.
         """
         application, responses = self.application, self._traffic.responses
-        names = {subject.service for subject in self.scope.subjects(application)}
+        names = {test.service for test in self.scope.tests(application)}
         serving = {name: result.detail for name, result in responses.items() if result.evidence is Evidence.TESTED}
         if expected:
             return service_results(application, names & responses.keys(), responses, serving)
@@ -204,7 +204,7 @@ class PlanRun:
                 with self._traffic.with_locust():
                     self._observe(self.settings)
                 self._traffic.require_done_work()
-                kinds = {subject.kind for subject in self._pending()}
+                kinds = {test.kind for test in self._pending()}
                 if Stage.PROCESS in kinds:
                     self._single_process = single_process_services(self.settings, self.estimates.application)
                 if any(PROCEDURES[kind].has_burst for kind in kinds):
@@ -256,15 +256,15 @@ class PlanRun:
         return ""
 
     def _try_fault(self, fault: PlannedFault, on_start: FaultCallback, on_result: FaultCallback) -> bool:
-        """Run a fault and return True. If some subjects can't be measured, give them up, replan and return False."""
+        """Run a fault and return True. If some tests can't be measured, give them up, replan and return False."""
         on_start(fault)
         try:
             self._run_fault(fault)
         except UnmeasuredError as error:
             progress.record(f"this fault is planned again without some of its targets: {error}")
-            for subject in self._pending():
-                if subject in error.subjects:
-                    self.findings.give_up(subject, str(error))
+            for test in self._pending():
+                if test in error.tests:
+                    self.findings.give_up(test, str(error))
             self._plan_again(fault)
             return False
         on_result(fault)
@@ -336,7 +336,7 @@ class PlanRun:
         return set(application.services) if fault.hits_nodes else application.affected(fault)
 
     def _plan_again(self, latest: PlannedFault) -> None:
-        """Make a new plan for the pending subjects after the fault `latest`.
+        """Make a new plan for the pending tests after the fault `latest`.
 
         The cluster is estimated again only after a silence or a fault on nodes, and before a fault on nodes. Other
         faults change little except the placement of pods, which matters only to faults on nodes.
@@ -350,25 +350,22 @@ class PlanRun:
             self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.weaknesses.suspected)
 
     def untested(self, stop_reason: str) -> list[Untested]:
-        """Return the subjects, which are the tests of the plan, that have no result, each with the reason.
+        """Return the tests that have no result, each with the reason.
 
-        `stop_reason` applies to those that the plan still has. A subject that failed in an earlier run and got no time
+        `stop_reason` applies to those that the plan still has. A test that failed in an earlier run and got no time
         in this one is reported as not measured, and not merely as left out for lack of time.
         """
-        left_out = {omitted.subject: omitted for omitted in self.plan.untested}
-        pending = [
-            left_out.get(subject) or Untested(subject, Omission.NOT_MEASURED, stop_reason)
-            for subject in self._pending()
-        ]
+        left_out = {omitted.test: omitted for omitted in self.plan.untested}
+        pending = [left_out.get(test) or Untested(test, Omission.NOT_MEASURED, stop_reason) for test in self._pending()]
         if self.observations and (not self.scope.columns or "dependency" in self.scope.columns):
             declared = self.settings.load_profile().dependencies
             pending += unknown_calls(self.estimates.application, self.observations, declared)
         earlier = current_results(self.estimates.application, self._earlier)
-        failed_before = {subject for subject, result in earlier.items() if result.verdict is FAIL}
-        unmeasured = [omission for subject, omission in self.findings.unmeasured.items() if self.scope.selects(subject)]
+        failed_before = {test for test, result in earlier.items() if result.verdict is FAIL}
+        unmeasured = [omission for test, omission in self.findings.unmeasured.items() if self.scope.selects(test)]
         return [
-            Untested(omitted.subject, Omission.NOT_MEASURED, f"it failed in an earlier run, and {omitted.reason}")
-            if omitted.subject in failed_before and omitted.omission is Omission.NO_TIME
+            Untested(omitted.test, Omission.NOT_MEASURED, f"it failed in an earlier run, and {omitted.reason}")
+            if omitted.test in failed_before and omitted.omission is Omission.NO_TIME
             else omitted
             for omitted in (*unmeasured, *pending)
         ]
@@ -400,8 +397,8 @@ class PlanRun:
             self.observations = observe_cluster(settings, *self.scope.namespaces)
             self.estimates = self._estimate()
 
-    def _pending(self) -> Collection[Subject]:
-        return self.findings.pending(self.scope.subjects(self.application))
+    def _pending(self) -> Collection[PlannedTest]:
+        return self.findings.pending(self.scope.tests(self.application))
 
     def _run_fault(self, fault: PlannedFault) -> None:
         """Run one fault, judge it, save its history, and update the findings and the timing estimates.
@@ -412,9 +409,7 @@ class PlanRun:
         """
         application = self.application.about(fault.workload)
         offered = peak_load.offer(self.estimates, fault, self.settings)
-        suspected = [
-            sighting for subject in fault.subjects for sighting in self.findings.weaknesses.suspected.get(subject, ())
-        ]
+        suspected = [sighting for test in fault.tests for sighting in self.findings.weaknesses.suspected.get(test, ())]
         hold_s = min(max((sighting.hold_s for sighting in suspected), default=0.0), self._replanner.remaining_s)
         fault = dataclasses.replace(fault, recovery_s=max(fault.recovery_s, hold_s))
         started = clock.now()
@@ -481,21 +476,19 @@ class PlanRun:
             return "; ".join(f"{state}: {names}" for state, names in shown.items() if names)
         if results[-1].verdict is not PASS:
             return f"{results[-1].verdict}: {bare_reason(results[-1])}"
-        omitted = [
-            self.findings.unmeasured[subject] for subject in fault.subjects if subject in self.findings.unmeasured
-        ]
+        omitted = [self.findings.unmeasured[test] for test in fault.tests if test in self.findings.unmeasured]
         if omitted:
-            return f"not tested: {omitted[0].subject}: {omitted[0].reason}"
+            return f"not tested: {omitted[0].test}: {omitted[0].reason}"
         own = (target for target in results[-1].targets if target.kind in ("app", CALLER_KIND, TRAFFIC_KIND))
         outage_s = max((target.affected_s for target in own), default=0.0)
         return f"no weakness, but requests failed for {outage_s:.1f} s" if outage_s else PASS
 
     def _complete(self, application: Application, sighting: Sighting) -> Weakness:
         """Return the weakness of a confirmed sighting, with a description of its fault and a test that shows it."""
-        weakness, application = sighting.weakness, application.about(sighting.subject.workload)
+        weakness, application = sighting.weakness, application.about(sighting.test.workload)
         return replace(
             weakness,
-            fault=describe_fault(sighting.subject),
+            fault=describe_fault(sighting.test),
             test_file=reproducers.file_name(application, weakness),
             test=reproducers.source(application, sighting, self.settings),
         )

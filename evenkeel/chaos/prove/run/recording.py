@@ -17,7 +17,7 @@ from evenkeel.report.writer import RunHeader, RunWriter
 
 
 def earlier_results(snapshot: Snapshot, settings: Settings) -> list[Tested]:
-    """Return the subjects that earlier runs in the same base directory have tested on the same cluster.
+    """Return the tests that earlier runs in the same base directory have tested on the same cluster.
 
     Interrupted runs count too.
     """
@@ -34,7 +34,7 @@ def earlier_results(snapshot: Snapshot, settings: Settings) -> list[Tested]:
         for tested in header.plan.tested
         # A new installation may have other code under the same image tag. So results of rollouts and pod losses are not
         # reused in an environment: these faults find the most, and take the least time.
-        if not (settings.environment and tested.subject.scenario in (Scenario.ROLLOUT, Scenario.POD))
+        if not (settings.environment and tested.test.scenario in (Scenario.ROLLOUT, Scenario.POD))
     ]
 
 

@@ -24,7 +24,7 @@ def await_liveness_probes(
     """
     if not durations.meets_liveness_probes(fault.kind):
         return ""
-    apps = {application.services[subject.service].app for subject in fault.subjects}
+    apps = {application.services[test.service].app for test in fault.tests}
     try:
         pods = [pod for app in apps for pod in context.about(app).app_pods()]
     except RestError as error:

@@ -119,7 +119,7 @@ class Story:
             measured.add(sample)
         measured.finish(seconds)
         section = DuringSection(
-            subjects=[ObservedRequest(WEB, TARGET, frozenset({DB.name}), **subject)],
+            requests=[ObservedRequest(WEB, TARGET, frozenset({DB.name}), **subject)],
             series={TARGET.name: measured},
             disruptions=disruptions,
             rows={WEB.name: WEB, DB.name: DB},
