@@ -37,7 +37,7 @@ from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.latency import quantile
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from tests.staging.namespace import Staging
 
 FAULTS = ("rolling-update", "pod-kill", "node-power-cut", "master-power-cut")
@@ -69,14 +69,14 @@ spec: {{selector: {{app: web}}, ports: [{{port: 8080}}]}}
 """
 
 
-def compare(name: str, settings: Settings, targets: Sequence[Target]) -> str:
+def compare(name: str, settings: Settings, requests: Sequence[Probe]) -> str:
     """Inject a fault under the client in the cluster and that at the address, and return a row of the table."""
     experiment, fault = runner.find_experiment(name)
     block = Block(run := preparation.open_run(experiment, settings, fault))
     series = []
     with block.opened():
         block.prepare()
-        with running(probes.patient(run.context, targets, run.disrupted_nodes)) as sender:
+        with running(probes.patient(run.context, requests, run.disrupted_nodes)) as sender:
             time.sleep(BASELINE_S)
             block.start()
             block.wait_for_recovery()
@@ -89,7 +89,7 @@ def compare(name: str, settings: Settings, targets: Sequence[Target]) -> str:
     def usual_ms(history: CallHistory) -> float:
         return 1000 * median(call.duration_s for call in history.between(0, run.times.injected))
 
-    outages = [compute_outage(history.calls, targets[0].interval_s) for history in (inside, outside)]
+    outages = [compute_outage(history.calls, requests[0].interval_s) for history in (inside, outside)]
     cells = " | ".join(f"{outage.longest:.1f} s ({outage.failed} failed)" for outage in outages)
     unmeasured_s = sum(end - start for start, end in outside.unmeasured)
     return f"| {name} | {cells} | {unmeasured_s:.1f} s | {usual_ms(outside) - usual_ms(inside):.1f} ms |"
@@ -143,7 +143,7 @@ def main() -> None:
         for keep_alive in (True, False):
             print(uvloop.run(load((host, port), keep_alive=keep_alive)), flush=True)
         cluster_ip = namespace.kubectl("get", "service/web", "-ojsonpath={.spec.clusterIP}")
-        inside = Target(name="inside", url=f"http://{cluster_ip}:8080/", interval_s=0.1, timeout_s=1.0)
+        inside = Probe(name="inside", url=f"http://{cluster_ip}:8080/", interval_s=0.1, timeout_s=1.0)
         outside = replace(inside, name="address", url=f"http://{host}:{port}/", outside=True)
         print("\n| Fault | Outage in the cluster | At the address | Unmeasured | Added to the median |")
         print("| --- | --: | --: | --: | --: |")

@@ -55,8 +55,10 @@ def _outages(folder: Path) -> dict[str, float]:
     """Return the longest API outage in seconds for each fault that has a verdict."""
     run = runs.read_run(folder / "run.json")
     evaluated = [experiment for experiment in run.experiments if experiment.verdict in CONCLUSIVE_VERDICTS]
-    targets = {experiment.fault: longest_outage_target(experiment, "api-read", "api-write") for experiment in evaluated}
-    return {fault: target.longest_outage_s for fault, target in targets.items() if target}
+    request_results = {
+        experiment.fault: longest_outage_target(experiment, "api-read", "api-write") for experiment in evaluated
+    }
+    return {fault: request.longest_outage_s for fault, request in request_results.items() if request}
 
 
 def _row(fault: str, *methods: Sequence[dict[str, float]]) -> bool:

@@ -27,7 +27,7 @@ ROOT = Path(__file__).resolve().parents[1]
 sys.path.insert(0, str(ROOT))
 
 from benchmarks.timings import log, machine  # noqa: E402
-from evenkeel.base.result.model import Check, Cluster, Experiment, Profile, Run, Target, Verdict, timestamp  # noqa: E402
+from evenkeel.base.result.model import Check, Cluster, Experiment, Profile, RequestResult, Run, Verdict, timestamp  # noqa: E402
 from evenkeel.base.timing.waiting import attempts  # noqa: E402
 from evenkeel.chaos.context.settings import Settings  # noqa: E402
 from evenkeel.chaos.experiment import runner  # noqa: E402
@@ -140,7 +140,7 @@ def _select_experiments(only: Sequence[str]) -> Iterator[tuple[str, str]]:
     for selector in only or catalogue.all_faults():
         name, _, target = selector.partition(":")
         experiment, _ = runner.find_experiment(name, target)
-        yield experiment.name, experiment.target
+        yield experiment.name, experiment.variant
 
 
 def _run_experiments(settings: Settings, run: Run, folder: Path, chosen: Sequence[tuple[str, str]]) -> None:
@@ -219,17 +219,17 @@ def render_comparison(run: Run, other: Run) -> str:
             continue
         for kinds, label in ((("api-read", "api-write"), "API"), (("app",), "application")):
             pair = [
-                target
+                request
                 for candidate in (experiment, counterpart)
-                if (target := longest_outage_target(candidate, *kinds))
+                if (request := longest_outage_target(candidate, *kinds))
             ]
-            if len(pair) < 2 or not any(target.failed for target in pair):
+            if len(pair) < 2 or not any(request.failed for request in pair):
                 without_outage += len(pair) == 2
                 continue
             ours, theirs = pair
             gap_s = abs(ours.longest_outage_s - theirs.longest_outage_s) - ours.error_bar_s - theirs.error_bar_s
             agreement = "yes" if gap_s < ROUNDING_S else f"{duration(round(gap_s, 1))} apart"
-            figures = (f"{target.longest_outage_s:.2f} s ± {target.error_bar_s:.2f}" for target in pair)
+            figures = (f"{request.longest_outage_s:.2f} s ± {request.error_bar_s:.2f}" for request in pair)
             rows.append(
                 f"| {experiment.fault} {experiment.variant} | {label} | {' | '.join(figures)} | {agreement} |\n"
             )
@@ -238,15 +238,15 @@ def render_comparison(run: Run, other: Run) -> str:
     )
 
 
-def longest_outage_target(experiment: Experiment, *kinds: str) -> Target | None:
+def longest_outage_target(experiment: Experiment, *kinds: str) -> RequestResult | None:
     """Return the probe target of these kinds that had the longest outage."""
     return max((t for t in experiment.targets if t.kind in kinds), key=lambda t: t.longest_outage_s, default=None)
 
 
 def _row(experiment: Experiment) -> str:
     def outage(*kinds: str) -> str:
-        target = longest_outage_target(experiment, *kinds)
-        return duration(round(target.longest_outage_s, 1)) if target else "not probed"
+        request = longest_outage_target(experiment, *kinds)
+        return duration(round(request.longest_outage_s, 1)) if request else "not probed"
 
     steps = [
         f"{check.subject or check.name} {duration(round(check.seconds, 1))}"

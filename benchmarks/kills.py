@@ -42,9 +42,9 @@ def targets(cluster: Cluster, only: list[str]) -> list[tuple[str, str]]:
             continue
         pairs += [
             (name, target)
-            for target in fault.targets
-            if not fault.requirements.target_capabilities.get(target, frozenset()) - cluster.capabilities
-            and target not in fault.retried_targets
+            for target in fault.variants
+            if not fault.requirements.variant_capabilities.get(target, frozenset()) - cluster.capabilities
+            and target not in fault.retried_variants
             and (not only or name in only or f"{name}:{target}" in only)
         ]
     return pairs

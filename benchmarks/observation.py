@@ -159,8 +159,8 @@ def main() -> int:
         lines, peak = observe(plane, directory, minutes * 60)
         run = model.decode((directory / "run.json").read_bytes())
         samples = (directory / SAMPLES_FILE).stat().st_size / MIB
-    outages = sum(len(target.outage_windows) for experiment in run.experiments for target in experiment.targets)
-    requests = sum(target.requests for experiment in run.experiments[-1:] for target in experiment.targets)
+    outages = sum(len(request.outage_windows) for experiment in run.experiments for request in experiment.targets)
+    requests = sum(request.requests for experiment in run.experiments[-1:] for request in experiment.targets)
     print(f"{requests} requests ({samples:.1f} MiB), {len(run.experiments) - 1} listed events, {outages} outages")
     figures = {
         "while observing": (max(lines), MAX_OBSERVING_MIB),

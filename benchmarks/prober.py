@@ -27,7 +27,7 @@ sys.path.insert(0, str(ROOT))
 from evenkeel.chaos.clients.prober.config import Config  # noqa: E402
 from evenkeel.chaos.clients.prober.prober import Prober  # noqa: E402
 from evenkeel.chaos.history.latency import quantile  # noqa: E402
-from evenkeel.chaos.history.probe_target import Target  # noqa: E402
+from evenkeel.chaos.history.probe import Probe  # noqa: E402
 
 KEEP_ALIVE_RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
 CLOSING_RESPONSE = b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\nConnection: close\r\n\r\nok"
@@ -66,8 +66,8 @@ def main() -> None:
     url = f"http://127.0.0.1:{port.get(timeout=10)}/"
     with tempfile.TemporaryDirectory() as folder:
         config = Config(
-            targets=[
-                Target(name=f"t{i}", url=url, reuse=arguments.reuse, interval_s=targets / arguments.rate)
+            probes=[
+                Probe(name=f"t{i}", url=url, reuse=arguments.reuse, interval_s=targets / arguments.rate)
                 for i in range(targets)
             ],
             samples=f"{folder}/samples",

@@ -16,7 +16,7 @@ from evenkeel.chaos.clients.outages import (
     find_stalls,
     inconclusive_reason,
 )
-from evenkeel.chaos.history.probe_target import REFERENCE
+from evenkeel.chaos.history.probe import REFERENCE
 from evenkeel.chaos.history.sample import Sample, read
 from evenkeel.chaos.load.runner import NAMESPACE_PREFIX
 from evenkeel.model.impact.estimate import NEGLIGIBLE_OUTAGE_S
@@ -182,18 +182,18 @@ def measure_impacts(scenario_run: ScenarioRun, folder: Path) -> dict[str, Measur
     if scenario_run.trouble:
         return {row: MeasuredImpact(trouble=scenario_run.trouble) for row in scenario_run.rows.values()}
     recording = read(folder / scenario_run.samples)
-    targets = {target.name: target for target in recording.targets}
+    probes = {probe.name: probe for probe in recording.probes}
     prober_stalls = find_stalls(recording.samples.values())
     reference = [
         Interval(window.start, window.end)
-        for name, target in targets.items()
-        if target.kind == REFERENCE
-        for window in compute_outage(recording.samples[name], target.interval_s, prober_stalls=prober_stalls).windows
+        for name, probe in probes.items()
+        if probe.kind == REFERENCE
+        for window in compute_outage(recording.samples[name], probe.interval_s, prober_stalls=prober_stalls).windows
     ]
     return {
         row: measure_impact(
             recording.samples[name],
-            targets[name].interval_s,
+            probes[name].interval_s,
             since=scenario_run.since,
             until=scenario_run.until,
             prober_stalls=prober_stalls,

@@ -20,11 +20,11 @@ from evenkeel.chaos.faults.nodes.eviction import cordon, evict_all, evictable
 from evenkeel.chaos.faults.nodes.node_drain import NodeDrain
 from evenkeel.chaos.faults.nodes.node_power_cut import NodePowerCut
 from evenkeel.chaos.faults.observation import Observation
-from evenkeel.chaos.faults.observers import Probe, Until
-from evenkeel.chaos.faults.pods.pod_kill import KILL_TARGET, PodKill
+from evenkeel.chaos.faults.observers import Send, Until
+from evenkeel.chaos.faults.pods.pod_kill import KILL_VARIANT, PodKill
 from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.objects.pod import Pod
@@ -39,15 +39,15 @@ PATHS = {"Deployment": "deployments", "StatefulSet": "statefulsets", "DaemonSet"
 class TargetedFault(Fault):
     """A fault with a given victim. `held` collects the services that block a drain or a rollout."""
 
-    def __init__(self, victim: Victim, probe_targets: Sequence[Target], namespace: str) -> None:
+    def __init__(self, victim: Victim, further_probes: Sequence[Probe], namespace: str) -> None:
         self.victim = victim
-        self.probe_targets = probe_targets
+        self.further_probes = further_probes
         self.namespace = namespace
         self.held: set[str] = set()
         self.disruption = replace(self.disruption, safeguards=())  # the outages are intended
-        self.observers = (Probe(lambda context: probe_targets), Until(self.is_complete))
+        self.observers = (Send(lambda context: further_probes), Until(self.is_complete))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         return self.victim
 
     def is_complete(self, observation: Observation) -> bool:
@@ -77,7 +77,7 @@ class PodFailures(TargetedFault, PodKill):
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         uids = {pod.name: pod.metadata.uid for pod in pods(context.rest, self.namespace)}
         for pod in victim.names:
-            pod_victim = Victim(kind="Pod", name=pod, namespace=self.namespace, uids=(uids[pod],), target=KILL_TARGET)
+            pod_victim = Victim(kind="Pod", name=pod, namespace=self.namespace, uids=(uids[pod],), variant=KILL_VARIANT)
             retry_change(partial(PodKill.inject, self, context, pod_victim))
             time.sleep(STAGGER_S)
 

@@ -27,7 +27,7 @@ from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.history.probe_target import REFERENCE
+from evenkeel.chaos.history.probe import REFERENCE
 from evenkeel.chaos.history.sample import SamplesError
 from evenkeel.chaos.safety.interrupt import Interrupted
 
@@ -84,7 +84,7 @@ def _candidates(scenario: Scenario, testbed: Testbed) -> list[str]:
 
 def affected_rows(scenario: Scenario, testbed: Testbed) -> Mapping[str, str]:
     """Return the rows of the matrix that this scenario affects, by the name of their probe target."""
-    service_rows = {target.name: target.name for target in testbed.probe_targets()}
+    service_rows = {probe.name: probe.name for probe in testbed.further_probes()}
     match scenario:
         case Scenario.POD:
             return service_rows
@@ -105,7 +105,7 @@ def _pod(service: str, cell: Cell, testbed: Testbed) -> str:
 def run_scenario(scenario: Scenario, victim: Victim, matrix: Matrix, testbed: Testbed, folder: Path) -> ScenarioRun:
     """Run the scenario and roll it back. The prober's samples are saved in `folder`."""
     rows = affected_rows(scenario, testbed)
-    fault = FAULT_BY_SCENARIO[scenario](victim, testbed.probe_targets(), testbed.namespace)
+    fault = FAULT_BY_SCENARIO[scenario](victim, testbed.further_probes(), testbed.namespace)
     settings = runner.settings_for(testbed.lab, accept_outage=True, run_directory=str(folder))
     run = preparation.open_run(_experiment(scenario, fault, matrix, rows), settings, fault)
     scenario_run = ScenarioRun(
@@ -143,15 +143,17 @@ def _experiment(scenario: Scenario, fault: TargetedFault, matrix: Matrix, rows: 
     longest = OBSERVATION_FACTOR * max((cell.seconds or 0 for cell in cells), default=0) + SETTLE_S
     longest += ROLLOUT_TIMEOUT_S if scenario is Scenario.ROLLOUT else 0
     least = max(parts, default=0) + SETTLE_S / 2
-    return Experiment(name=f"predictions-{scenario}", fault=fault.id, target="", observe_s=(least, max(least, longest)))
+    return Experiment(
+        name=f"predictions-{scenario}", fault=fault.id, variant="", observe_s=(least, max(least, longest))
+    )
 
 
 def _config(run: ExperimentRun, fault: TargetedFault) -> Config:
     """Probe only the targets that are evaluated here, to leave the CPU to the services."""
-    usual = (*cluster_probes.targets(run), *user_probes.from_options(run.context, run.settings))
-    targets = [target for target in usual if target.name in SHARED_TARGETS or target.kind == REFERENCE]
-    slower = [msgspec.structs.replace(target, interval_s=PROBE_INTERVAL_S) for target in targets]
-    return Config(targets=[*slower, *fault.probe_targets], samples=str(run.samples_path))
+    usual = (*cluster_probes.probes(run), *user_probes.from_options(run.context, run.settings))
+    probes = [probe for probe in usual if probe.name in SHARED_TARGETS or probe.kind == REFERENCE]
+    slower = [msgspec.structs.replace(probe, interval_s=PROBE_INTERVAL_S) for probe in probes]
+    return Config(probes=[*slower, *fault.further_probes], samples=str(run.samples_path))
 
 
 def finish_measurement(

@@ -13,7 +13,7 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.faults.control_plane.certificates import self_signed
 from evenkeel.chaos.faults.control_plane.helper_webhook import CONFIGURATIONS_PATH
 from evenkeel.chaos.faults.pods import metrics_gone
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.load import keda
 from evenkeel.chaos.load.apply import Applier
 from evenkeel.chaos.load.runner import NAMESPACE_PREFIX, remove_namespace
@@ -64,13 +64,13 @@ class Testbed:
         volumes = [resource for resource in self._objects if resource["kind"] == "PersistentVolume"]
         return [self._applier.path(resource, self.namespace) for resource in [*volumes, *self._configurations]]
 
-    def probe_targets(self) -> list[Target]:
+    def further_probes(self) -> list[Probe]:
         """Return a probe target for each service's NodePort, named after the service's row in the matrix."""
-        targets = []
+        probes = []
         for name, port in zip(self.names, FORWARDED_NODE_PORTS, strict=False):
             url = f"{self.lab.node_port_url(port)}/hostname"
-            targets.append(Target(name=f"{self.namespace}/{name}", kind="app", url=url, interval_s=PROBE_INTERVAL_S))
-        return targets
+            probes.append(Probe(name=f"{self.namespace}/{name}", kind="app", url=url, interval_s=PROBE_INTERVAL_S))
+        return probes
 
     def pods_of(self, row: str) -> list[str]:
         """Return the names of the pods behind a row of the matrix."""

@@ -47,9 +47,9 @@ class _Limits(dict[str, float]):
         super().__init__(limits)
         self._asked = asked
 
-    def get(self, target: str, default: Any = None) -> Any:
-        self._asked.add(target)
-        return super().get(target, default)
+    def get(self, probe_name: str, default: Any = None) -> Any:
+        self._asked.add(probe_name)
+        return super().get(probe_name, default)
 
 
 class _NewPolicy:

@@ -18,7 +18,7 @@ from evenkeel.base.result.model import Phase as Phase
 from evenkeel.base.result.model import ProbeGap as ProbeGap
 from evenkeel.base.result.model import PrometheusObservation as PrometheusObservation
 from evenkeel.base.result.model import Proof as Proof
-from evenkeel.base.result.model import Target as Target
+from evenkeel.base.result.model import RequestResult as RequestResult
 from evenkeel.base.result.model import Verdict as Verdict
 from evenkeel.base.result.model import Window as Window
 
@@ -40,24 +40,24 @@ def parse_timestamp(text: str) -> float:
     return model.parse_timestamp(text).timestamp()
 
 
-def outage_text(target: Target) -> str:
-    """Return the longest outage of `target` with its error bar, or as a lower bound if it was cut short."""
-    bound = "at least " if target.cut_short else ""
-    if target.partial_outage_s:
-        return f"{bound}{target.partial_outage_s:.1f} s for {target.partial_share:.0%} of the requests"
-    if target.cut_short:
-        return f"{bound}{target.longest_outage_s:.1f} s"
-    return f"{target.longest_outage_s:.2f} s ± {target.error_bar_s:.2f}"
+def outage_text(request: RequestResult) -> str:
+    """Return the longest outage of `request` with its error bar, or as a lower bound if it was cut short."""
+    bound = "at least " if request.cut_short else ""
+    if request.partial_outage_s:
+        return f"{bound}{request.partial_outage_s:.1f} s for {request.partial_share:.0%} of the requests"
+    if request.cut_short:
+        return f"{bound}{request.longest_outage_s:.1f} s"
+    return f"{request.longest_outage_s:.2f} s ± {request.error_bar_s:.2f}"
 
 
-def explain(target: Target) -> str:
-    """Return one sentence with the target's longest outage, its limit and its failed requests."""
-    message = f"{target.name}: longest outage {outage_text(target)}"
-    if target.budget_s is not None:
-        message += f", limit {target.budget_s:g} s"
-        if target.verdict == FAIL and target.reason:
-            message += f" ({target.reason})"
-    return f"{message}; {target.failed} of {target.requests} requests failed"
+def explain(request: RequestResult) -> str:
+    """Return one sentence with the request's longest outage, its limit and its failed requests."""
+    message = f"{request.name}: longest outage {outage_text(request)}"
+    if request.budget_s is not None:
+        message += f", limit {request.budget_s:g} s"
+        if request.verdict == FAIL and request.reason:
+            message += f" ({request.reason})"
+    return f"{message}; {request.failed} of {request.requests} requests failed"
 
 
 def checked(name: str, holds: bool | None, message: str) -> Check:

@@ -26,18 +26,18 @@ def result_text(result: Result) -> str:
             f"    {name}: {value} -> {(result.proof.after or {}).get(name, 'not read')}"
             for name, value in (result.proof.before or {}).items()
         ]
-    for target in result.targets:
-        limit = "observed" if target.budget_s is None else f"limit {target.budget_s:g} s"
-        during = target.latency.during
+    for request in result.targets:
+        limit = "observed" if request.budget_s is None else f"limit {request.budget_s:g} s"
+        during = request.latency.during
         slowest = "" if during.max_s is None else f", p99 {during.p99_s or 0:.3f} s, max {during.max_s:.3f} s"
         lines.append(
-            f"  {target.verdict:8} {target.name:16} out {outage_text(target)}"
-            f" ({limit}), {target.failed}/{target.requests} failed{slowest}"
+            f"  {request.verdict:8} {request.name:16} out {outage_text(request)}"
+            f" ({limit}), {request.failed}/{request.requests} failed{slowest}"
         )
-        if target.kind == TRAFFIC_KIND and target.reason:
-            lines.append(f"  {'':8} {target.reason}")
-        if target.kind == "app" and target.probe:
-            lines.append(f"  {'':8} {target.probe}{'' if target.functional else ': reachability only'}")
+        if request.kind == TRAFFIC_KIND and request.reason:
+            lines.append(f"  {'':8} {request.reason}")
+        if request.kind == "app" and request.probe:
+            lines.append(f"  {'':8} {request.probe}{'' if request.functional else ': reachability only'}")
     lines += [f"  {c.verdict:8} {c.name}: {c.message}" for c in result.checks if c.affects_verdict]
     lines += [f"  {'info':8} {c.name}: {c.verdict}, {c.message}" for c in result.checks if not c.affects_verdict]
     lines += [f"  {s.verdict:8} Prometheus, {s.name}: {s.message}" for s in result.corroboration.observations]

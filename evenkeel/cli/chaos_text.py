@@ -45,6 +45,6 @@ def faults_markdown() -> str:
             f"{catalogue.description(fault)}{needs}",
             "",
         ]
-        lines += [f"- `--target {target}`: {description}" for target, description in fault.targets.items()]
+        lines += [f"- `--target {variant}`: {description}" for variant, description in fault.variants.items()]
         lines += [f"- In a test: `on={form}`" for kind in fault.aims for form in kind.syntax.split(" or ") if form]
     return "\n".join([*lines, ""])

@@ -37,7 +37,7 @@ from evenkeel.chaos.prove.plan import during
 from evenkeel.chaos.prove.plan.during import HOW_TO_PROBE
 from evenkeel.chaos.prove.plan.scope import Scope
 from evenkeel.chaos.prove.run import recording
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, RequestResult, Result, outage_text
 from evenkeel.chaos.safety.interrupt import Interrupted, collected_signals, graceful_shutdown
 from evenkeel.chaos.safety.process import Process
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_result, print_stderr, wrap_to_terminal
@@ -214,7 +214,7 @@ def exit_status(experiments: Sequence[Result], *, interrupted: bool) -> tuple[in
     checks = [check for experiment in experiments for check in experiment.checks]
     failures = [check.message for check in checks if check.verdict is FAIL]
     late = dict.fromkeys(
-        target.service for experiment in experiments for target in experiment.targets if target.verdict is FAIL
+        request.service for experiment in experiments for request in experiment.targets if request.verdict is FAIL
     )
     if late:
         failures.append(f"an outage of {join_truncated(list(late), MAX_NAMES)} was longer than the policy allows")
@@ -236,24 +236,24 @@ def summary(run: model.Run, disruptions: int) -> Iterator[str]:
     if not disruptions and any(check.name == COMMAND_CHECK for check in remainder.checks):
         yield "If the command only starts the work, make it wait for the end."
     for experiment in run.experiments:
-        failed = [target for target in experiment.targets if target.failed]
+        failed = [request for request in experiment.targets if request.failed]
         if experiment.name != REMAINDER:
             ending = ":" if failed else ": no request failed"
             yield f"  {wording.format_time(experiment.injected)}  {experiment.title}{ending}"
         elif failed:
             yield "  With no disruption near it:"
-        yield from (f"    {_outage_line(target)}" for target in failed)
-    if not any(target.failed for observed in run.experiments for target in observed.targets):
+        yield from (f"    {_outage_line(request)}" for request in failed)
+    if not any(request.failed for observed in run.experiments for request in observed.targets):
         yield "No request failed."
     cells = list(_cell_lines(run))
     yield from ("", "Cells of the failure matrix:", *cells) if cells else ("", "No cell of the matrix was measured.")
     gaps = [_unprobed_sentence(remainder.unprobed)] if remainder.unprobed else []
     gaps += [check.message for check in remainder.checks if check.verdict is UNKNOWN]
-    gaps += [_gap_line(target) for target in remainder.targets if target.probe_gaps]
+    gaps += [_gap_line(request) for request in remainder.targets if request.probe_gaps]
     if gaps:
         yield from ("", "Not observed:", *(f"  {gap}" for gap in gaps))
-    functional = {target.service for target in remainder.targets if target.functional}
-    if names := sorted({target.service for target in remainder.targets} - functional):
+    functional = {request.service for request in remainder.targets if request.functional}
+    if names := sorted({request.service for request in remainder.targets} - functional):
         yield from ("", f"{join_truncated(names, MAX_NAMES)}: {REACHABILITY_NOTE}")
 
 
@@ -261,18 +261,18 @@ def _unprobed_sentence(names: Sequence[str]) -> str:
     return f"No request is sent to {join_truncated(names, MAX_NAMES)}. To observe a service that is up, {HOW_TO_PROBE}."
 
 
-def _outage_line(target: Target) -> str:
-    name = target.name if target.service in target.name else f"{target.service} ({target.name})"
-    failed = wording.count(target.failed, "request")
-    limit = f"; over the limit of {target.budget_s:g} s" if target.verdict is FAIL else ""
-    times = f" {len(target.outage_windows)} times, at the longest" if len(target.outage_windows) > 1 else ""
-    return f"{name.removeprefix('app ')}: out{times} for {outage_text(target)}, {failed} failed{limit}"
+def _outage_line(request: RequestResult) -> str:
+    name = request.name if request.service in request.name else f"{request.service} ({request.name})"
+    failed = wording.count(request.failed, "request")
+    limit = f"; over the limit of {request.budget_s:g} s" if request.verdict is FAIL else ""
+    times = f" {len(request.outage_windows)} times, at the longest" if len(request.outage_windows) > 1 else ""
+    return f"{name.removeprefix('app ')}: out{times} for {outage_text(request)}, {failed} failed{limit}"
 
 
-def _gap_line(target: Target) -> str:
-    seconds = sum(wording.elapsed(gap.start, gap.end) or 0.0 for gap in target.probe_gaps)
-    reasons = ", ".join(dict.fromkeys(gap.why for gap in target.probe_gaps))
-    return f"{target.name}: {seconds:.1f} s in {wording.count(len(target.probe_gaps), 'gap')} ({reasons})"
+def _gap_line(request: RequestResult) -> str:
+    seconds = sum(wording.elapsed(gap.start, gap.end) or 0.0 for gap in request.probe_gaps)
+    reasons = ", ".join(dict.fromkeys(gap.why for gap in request.probe_gaps))
+    return f"{request.name}: {seconds:.1f} s in {wording.count(len(request.probe_gaps), 'gap')} ({reasons})"
 
 
 def _cell_lines(run: model.Run) -> Iterator[str]:

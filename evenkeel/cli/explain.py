@@ -65,7 +65,7 @@ def _faults() -> Iterator[Entry]:
         details = [
             ("what", catalogue.description(fault)),
             ("needs", ", ".join(needs) or "only the cluster's API"),
-            *(("target", f"{target}: {description}") for target, description in fault.targets.items()),
+            *(("target", f"{variant}: {description}") for variant, description in fault.variants.items()),
             ("run", f"evenkeel prove --fault {name} --app NAMESPACE/NAME --context NAME --dry-run"),
         ]
         line = f"{fault.id:5} {name:24} {definition.title}" + (f"  needs {', '.join(needs)}" if needs else "")
@@ -73,7 +73,7 @@ def _faults() -> Iterator[Entry]:
             "experiment": name,
             "fault": fault.id,
             "title": definition.title,
-            "targets": dict(fault.targets),
+            "targets": dict(fault.variants),
             "needs": needs,
         }
         yield Entry([fault.id, name], definition.title, line, details, data)

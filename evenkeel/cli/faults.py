@@ -65,9 +65,9 @@ def run_faults(
 
     ids = options.split_list(faults or (), "--fault")
     if leader:
-        if target not in ("", labelled_system.TARGET):
+        if target not in ("", labelled_system.VARIANT):
             exit_with_error(f"--leader does not apply to --target {target}; leave one of them out")
-        target = labelled_system.TARGET
+        target = labelled_system.VARIANT
         settings = msgspec.structs.replace(settings, leader=leader)
     if settings.run_directory:  # before the cluster is contacted
         with exit_on_error(OSError, hint=RUN_DIRECTORY_HINT):

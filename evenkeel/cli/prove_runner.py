@@ -118,7 +118,7 @@ def _announce(plan_run: PlanRun, fault: PlannedFault) -> None:
     """Print which fault starts next, the estimated time left, and whether it is repeated to confirm a weakness."""
     done = len(plan_run.findings.experiments)
     total = done + len(plan_run.plan.faults)
-    action = describe_action(fault.kind, fault.targets, plan_run.scope.prefix, fault.workload)
+    action = describe_action(fault.kind, fault.victims, plan_run.scope.prefix, fault.workload)
     again = "" if plan_run.findings.weaknesses.suspected.keys().isdisjoint(fault.tests) else " (repeated)"
     remaining = format_estimate(plan_run.plan.seconds)
     print_stderr(wrap_to_terminal(f"Fault {done + 1} of {total}, {remaining} to go: {action}{again}"))
@@ -227,7 +227,7 @@ def untested_reason(untested: Sequence[Untested], *, named: bool) -> str:
 def _failure(result: Result) -> str:
     if result.stop_reason:
         return f"{result.name}: a stop condition ended the fault"
-    if any(target.verdict is FAIL for target in result.targets):
+    if any(request.verdict is FAIL for request in result.targets):
         return f"{result.name}: an outage was longer than the policy allows"
     checks = dict.fromkeys(check.name for check in result.checks if check.affects_verdict and check.verdict is FAIL)
     return f"{result.name}: " + (

@@ -22,7 +22,7 @@ from evenkeel.chaos.prove.judge.coverage import Caveat
 from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.chaos.prove.plan.model import Plan
 from evenkeel.chaos.prove.run.peak_load import SATURATION_CHECK
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result, Target
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, RequestResult, Result
 from evenkeel.report import matrix, services, weaknesses
 from evenkeel.report.plan import describe_action, describe_weakness, remedy, untested_lines
 from evenkeel.report.terminal.measurements import describe_prometheus
@@ -59,7 +59,7 @@ def fault_lines(plan: Plan, name: str, prefix: str) -> list[str]:
     duration = f", in about {matrix.format_estimate(plan.seconds)}" if plan.faults else ""
     lines = [f"Plan for {name}: {count(len(plan.faults), 'fault')} for {len(tests)} of {total} tests{duration}."]
     for number, fault in enumerate(plan.faults, 1):
-        action = describe_action(fault.kind, fault.targets, prefix, fault.workload)
+        action = describe_action(fault.kind, fault.victims, prefix, fault.workload)
         lines.append(f"  {number}. ({matrix.format_estimate(fault.seconds)}) {action}")
         if fault.hits_nodes:
             tested = [test.service.removeprefix(prefix) for test in fault.tests]
@@ -202,25 +202,25 @@ def notes(findings: Findings, gaps: Sequence[str]) -> list[str]:
 
 def traffic_section(results: Sequence[Result]) -> list[str]:
     """Return the longest outage and the highest latency of each journey and each request of the locustfile."""
-    by_name: dict[str, dict[int, Target]] = defaultdict(dict)
+    by_name: dict[str, dict[int, RequestResult]] = defaultdict(dict)
     for number, result in enumerate(results, 1):
-        for target in result.targets:
-            if target.kind == TRAFFIC_KIND:
-                by_name[target.name][number] = target
+        for request in result.targets:
+            if request.kind == TRAFFIC_KIND:
+                by_name[request.name][number] = request
     lines = ["", "Your requests, at their worst:"] if by_name else []
     for name, measured in sorted(by_name.items()):
-        p99_s = max(target.latency.during.p99_s or 0.0 for target in measured.values())
+        p99_s = max(request.latency.during.p99_s or 0.0 for request in measured.values())
         latency = [f"p99 up to {1000 * p99_s:.0f} ms"] if p99_s else []
         lines.append(f"  {name}: {'; '.join([*_outage_phrases(measured), *latency])}")
     return lines
 
 
-def _outage_phrases(by_fault: Mapping[int, Target]) -> list[str]:
+def _outage_phrases(by_fault: Mapping[int, RequestResult]) -> list[str]:
     """Return the longest outage of one request, and the faults in which an outage may have gone unnoticed."""
     number, worst = max(by_fault.items(), key=lambda item: (item[1].affected_s, item[1].failed))
     bound = "at least " if worst.cut_short else ""
     phrases = [f"failed for {bound}{worst.affected_s:.1f} s in fault {number}"] if worst.failed else []
-    unknown = [str(number) for number, target in by_fault.items() if target.verdict == UNKNOWN and not target.failed]
+    unknown = [str(number) for number, request in by_fault.items() if request.verdict == UNKNOWN and not request.failed]
     if unknown:
         phrases.append(f"unknown in {'fault' if len(unknown) == 1 else 'faults'} {', '.join(unknown)}")
     return phrases or ["never failed"]

@@ -18,7 +18,7 @@ import msgspec
 from allure_commons.model2 import Label, Parameter, Status, StatusDetails, TestResult, TestStepResult
 from attr import asdict
 
-from evenkeel.base.result.model import Control, Experiment, Load, Run, State, Target, Verdict, parse_timestamp
+from evenkeel.base.result.model import Control, Experiment, Load, RequestResult, Run, State, Verdict, parse_timestamp
 from evenkeel.report import services, wording
 from evenkeel.report.markdown import prose
 
@@ -186,8 +186,8 @@ def _steps(experiment: Experiment) -> list[Any]:
     if experiment.healthy:
         steps.append(_step("Healthy again", Status.PASSED, experiment.healthy))
     steps += [
-        _step(_outage(target), STATUS[target.verdict], experiment.injected, experiment.finished)
-        for target in experiment.targets
+        _step(_outage(request), STATUS[request.verdict], experiment.injected, experiment.finished)
+        for request in experiment.targets
     ]
     steps += [
         _step(f"{check.name}: {check.message}", STATUS[check.verdict], experiment.healthy, experiment.finished)
@@ -196,11 +196,11 @@ def _steps(experiment: Experiment) -> list[Any]:
     return steps
 
 
-def _outage(target: Target) -> str:
+def _outage(request: RequestResult) -> str:
     return (
-        f"{target.name}: longest outage {wording.longest_outage(target)}"
-        f" ± {wording.duration(target.error_bar_s)}{wording.limit_suffix(target)};"
-        f" {target.failed} of {target.requests} requests failed"
+        f"{request.name}: longest outage {wording.longest_outage(request)}"
+        f" ± {wording.duration(request.error_bar_s)}{wording.limit_suffix(request)};"
+        f" {request.failed} of {request.requests} requests failed"
     )
 
 

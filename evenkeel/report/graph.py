@@ -16,7 +16,7 @@ MAX_SERVICES = 120  # drawn without a filter
 MAX_EDGES = 400
 MAX_FILTERABLE_SERVICES = 2000  # in the page, for the filter to draw
 MAX_FILTERABLE_EDGES = 8000
-MAX_TARGETS = 30  # nodes or zones per scenario
+MAX_PROBES = 30  # nodes or zones per scenario
 MAX_SHARED_EDGES = 6  # a shared service such as DNS gets a count instead of more edges than this
 MAX_LABEL_LENGTH = 21  # characters
 
@@ -127,7 +127,7 @@ def _harmful_targets(rows: Sequence[Row], scenario: Scenario) -> list[str]:
     """Return the nodes or zones that affect the most services, sorted by name."""
     cells = [cell for row in rows for cell in row.cells if cell.scenario is scenario]
     affected = Counter(target for cell in cells for target in cell.by_target or ())
-    return sorted(target for target, _ in affected.most_common(MAX_TARGETS))
+    return sorted(target for target, _ in affected.most_common(MAX_PROBES))
 
 
 def _box(name: str, row: Row | None, dependents: int, targets: Mapping[Scenario, Sequence[str]]) -> Box:

@@ -177,9 +177,9 @@ def _run_headline(run: Run) -> str:
     if has_failed:
         noun = wording.experiment_noun(run)
         failed = wording.counts({"control": run.summary.controls.fail, noun: run.summary.experiments.fail})
-        targets = (target for fault in run.experiments for target in fault.targets)
+        request_results = (request for fault in run.experiments for request in fault.targets)
         # No cell fails, so such an outage was measured in a scenario that the matrix has no cell for.
-        if any(target.service and target.verdict is Verdict.FAIL for target in targets):
+        if any(request.service and request.verdict is Verdict.FAIL for request in request_results):
             return f"A service was down for longer than allowed: {failed} failed."
         return f"{text} But {failed} failed."
     return f"{text} But not all input could be read." if run.problems else text

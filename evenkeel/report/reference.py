@@ -36,7 +36,7 @@ DESCRIBED_TYPES = (
     *("PlanResult", "Weakness", "WeaknessKind"),
 )
 JSON_TYPE_LABELS = {"number": "float", "integer": "int", "boolean": "bool", "": "any JSON"}
-PUBLISHED_NAMES = {"PlannedTest": "Subject"}  # of definitions in the schema
+PUBLISHED_NAMES = {"PlannedTest": "Subject", "RequestResult": "Target"}  # of definitions in the schema
 
 
 def json_schema() -> str:

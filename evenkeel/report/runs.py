@@ -192,7 +192,7 @@ def sample_files(run: Run, directory: Path) -> list[str]:
     Only regular files in `directory` count, because run.json could name any path.
     """
     existing = {file.name for file in directory.iterdir() if file.is_file() and not file.is_symlink()}
-    samples = {target.samples for experiment in run.experiments for target in experiment.targets}
+    samples = {request.samples for experiment in run.experiments for request in experiment.targets}
     histories = {experiment.history for experiment in run.experiments} | {load.history for load in run.loads}
     return sorted(existing & (samples | histories))
 

@@ -77,5 +77,5 @@ class Scopes:
             names = [experiment.target]
         else:
             names = [experiment.application, *(experiment.hit or ()), *experiment.unprobed, *experiment.blast_radius]
-            names += [name for target in experiment.targets for name in (target.application, target.service)]
+            names += [name for request in experiment.targets for name in (request.application, request.service)]
         return [self.of_service(name) for name in names if name] or [_scope("", "")]

@@ -7,7 +7,7 @@ import re
 import msgspec
 from markupsafe import Markup
 
-from evenkeel.base.result.model import Experiment, Run, Target
+from evenkeel.base.result.model import Experiment, RequestResult, Run
 from evenkeel.report import wording
 from evenkeel.report.axis import Linear, bars_path, line_path, log_fraction
 from evenkeel.report.page import concatenate_assets, render_fragment
@@ -50,18 +50,20 @@ def events(experiment: Experiment) -> list[Event]:
 
 def draw(experiment: Experiment) -> Markup:
     """Return the chart as an SVG element; empty if nothing was injected or probed."""
-    lanes = [target for target in experiment.targets if target.timeline]
+    lanes = [request for request in experiment.targets if request.timeline]
     if experiment.injected is None or not lanes:
         return Markup()
     timeline_events = events(experiment)
-    first = max(min(target.timeline[0].t_s for target in lanes), -MAX_TIME_MARGIN_S)
-    last = min(max(target.timeline[-1].t_s for target in lanes) + BUCKET_S, timeline_events[-1].t_s + MAX_TIME_MARGIN_S)
+    first = max(min(request.timeline[0].t_s for request in lanes), -MAX_TIME_MARGIN_S)
+    last = min(
+        max(request.timeline[-1].t_s for request in lanes) + BUCKET_S, timeline_events[-1].t_s + MAX_TIME_MARGIN_S
+    )
     x = Linear(first, max(last, first + 1.0), PLOT_LEFT_X, PLOT_RIGHT_X)
-    drawn = [(target, _latency_path(target, x), _failures_path(target, x)) for target in lanes]
+    drawn = [(request, _latency_path(request, x), _failures_path(request, x)) for request in lanes]
     return render_fragment("_timeline.svg.j2", e=experiment, lanes=drawn, events=timeline_events, x=x)
 
 
-def _latency_path(target: Target, x: Linear) -> str:
+def _latency_path(request: RequestResult, x: Linear) -> str:
     """Return an SVG area with the slowest successful probe of each bucket, and gaps where none succeeded."""
     return line_path(
         (
@@ -70,14 +72,14 @@ def _latency_path(target: Target, x: Linear) -> str:
                 x.at(b.t_s + BUCKET_S),
                 round(LANE_HEIGHT - 2 - (LANE_HEIGHT - 5) * log_fraction(slowest, MIN_LATENCY_S, MAX_LATENCY_S)),
             )
-            for b in target.timeline
+            for b in request.timeline
             if b.ok and (slowest := b.max_latency_s) is not None and x.first <= b.t_s < x.last
         ),
         base=LANE_HEIGHT,
     )
 
 
-def _failures_path(target: Target, x: Linear) -> str:
+def _failures_path(request: RequestResult, x: Linear) -> str:
     """Return an SVG path with a bar for each bucket, as high as its share of failed probes."""
     return bars_path(
         (
@@ -86,7 +88,7 @@ def _failures_path(target: Target, x: Linear) -> str:
             LANE_HEIGHT - (LANE_HEIGHT - 2) * b.failed / (b.ok + b.failed),
             LANE_HEIGHT,
         )
-        for b in target.timeline
+        for b in request.timeline
         if b.failed and x.first <= b.t_s < x.last
     )
 

@@ -16,10 +16,10 @@ from evenkeel.base.result.model import (
     Control,
     Experiment,
     Finding,
+    RequestResult,
     Run,
     RunDiff,
     State,
-    Target,
     Verdict,
     map_strings,
     parse_timestamp,
@@ -385,11 +385,11 @@ def worst_outage(experiment: Experiment) -> str:
     return f"{printable(worst.name)} out for {longest_outage(worst)}{error_bar}{limit_suffix(worst)}"
 
 
-def longest_outage(target: Target) -> str:
+def longest_outage(request: RequestResult) -> str:
     """Return the longest outage of `target`, with "at least" before it if it did not end by a recovery."""
-    bound = "at least " if target.cut_short else ""
-    share = f" ({target.partial_share:.0%} of requests)" if target.partial_outage_s else ""
-    return f"{bound}{duration(target.affected_s)}{share}"
+    bound = "at least " if request.cut_short else ""
+    share = f" ({request.partial_share:.0%} of requests)" if request.partial_outage_s else ""
+    return f"{bound}{duration(request.affected_s)}{share}"
 
 
 def outcome(experiment: Experiment) -> str:
@@ -416,22 +416,24 @@ def deciding_reason(experiment: Experiment) -> str:
     )
 
 
-def limit_suffix(target: Target) -> str:
+def limit_suffix(request: RequestResult) -> str:
     """Return the phrase that follows an outage's duration and states its limit.
 
     An outage that exceeds the limit by less than its error bar passes. The phrase says so, because the numbers alone
     would contradict the verdict.
     """
-    if target.budget_s is None:
+    if request.budget_s is None:
         return ", not evaluated"
-    if within_error_bar(target):
-        return f", not proven to exceed the {duration(target.budget_s)} allowed"
-    return f" of {duration(target.budget_s)} allowed"
+    if within_error_bar(request):
+        return f", not proven to exceed the {duration(request.budget_s)} allowed"
+    return f" of {duration(request.budget_s)} allowed"
 
 
-def within_error_bar(target: Target) -> bool:
+def within_error_bar(request: RequestResult) -> bool:
     """Return whether the target passed although its outage exceeded the limit, by less than the error bar."""
-    return target.verdict is Verdict.PASS and target.budget_s is not None and target.longest_outage_s > target.budget_s
+    return (
+        request.verdict is Verdict.PASS and request.budget_s is not None and request.longest_outage_s > request.budget_s
+    )
 
 
 def metric_value(metric: LoadMetric) -> str:

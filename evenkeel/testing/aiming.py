@@ -38,7 +38,7 @@ def arguments(
     *,
     on: str | PodSelector | None,
     app: str | None,
-    target: str,
+    variant: str,
     run_names_app: bool,
 ) -> dict[str, Any]:
     """Return the settings `on` and `app` for a fault. Without `app`, the owners of the named pods are the application.
@@ -46,7 +46,7 @@ def arguments(
     The test fails if a pod or its owner can't be found.
 
     Raises:
-        ValueError: `on` is malformed, or can't be combined with the fault or with `target`.
+        ValueError: `on` is malformed, or can't be combined with the fault or with `variant`.
     """
     __tracebackhide__ = True
     if on is None:
@@ -54,9 +54,9 @@ def arguments(
     try:
         named = _named(on, run, app, run_names_app)
         selection.check_aim(experiment, fault, named)
-        if target in fault.choosing_targets:
+        if variant in fault.choosing_variants:
             raise ValueError(
-                f"{experiment.name}: target={target!r} and on={on!r} both choose the victim; leave out one of them"
+                f"{experiment.name}: target={variant!r} and on={on!r} both choose the victim; leave out one of them"
             )
         return {"on": named, "app": _owners(run, named) if app is None else app}
     except ClusterError as error:
@@ -137,16 +137,16 @@ def _distinct_owners(rest: Rest, pods: list[Pod]) -> tuple[application.Applicati
     return tuple(owners.values())
 
 
-def with_default_target(experiment: Experiment, fault: Fault, settings: Settings) -> Experiment:
-    """For a test that gives no target, a zone outage hits the zone with the most Ready pods of the application."""
+def with_default_variant(experiment: Experiment, fault: Fault, settings: Settings) -> Experiment:
+    """For a test that gives no variant, a zone outage hits the zone with the most Ready pods of the application."""
     if settings.on is None and fault.id == ZoneOutage.id:
-        return replace(experiment, target=runner.busiest_target(experiment, fault, settings))
+        return replace(experiment, variant=runner.busiest_variant(experiment, fault, settings))
     return experiment
 
 
 def without_unneeded_application(experiment: Experiment, fault: Fault, settings: Settings) -> Settings:
     """Return a block's settings without the default application, unless the fault or a stop condition needs one."""
-    is_needed = is_probed(settings) or selection.needs_application(fault, experiment.target, settings.on)
+    is_needed = is_probed(settings) or selection.needs_application(fault, experiment.variant, settings.on)
     return settings if is_needed else replace(settings, app=())
 
 
@@ -165,12 +165,12 @@ def namespace(run: Settings, app: str | None, run_names_app: bool) -> str:
     return cluster.confined_to or default_namespace(cluster.kubeconfig, cluster.context) or "default"
 
 
-def available_targets(fault: Fault, cluster: Cluster, expect: Expect) -> Iterator[str]:
-    """Yield the fault's targets that this cluster supports, and add a note to the report for each of the others."""
-    for target in fault.targets:
-        missing = fault.requirements.target_capabilities.get(target, frozenset()) - cluster.capabilities
+def available_variants(fault: Fault, cluster: Cluster, expect: Expect) -> Iterator[str]:
+    """Yield the fault's variants that this cluster supports, and add a note to the report for each of the others."""
+    for variant in fault.variants:
+        missing = fault.requirements.variant_capabilities.get(variant, frozenset()) - cluster.capabilities
         if missing:
             reasons = "; ".join(cluster.unsupported_reason(capability) for capability in sorted(missing))
-            expect.note(f"fault {fault.id} was not run with target {target}: {reasons}")
+            expect.note(f"fault {fault.id} was not run with target {variant}: {reasons}")
         else:
-            yield target
+            yield variant

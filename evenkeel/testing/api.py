@@ -211,7 +211,7 @@ class Chaos:
         settings = self._settings_with(edges=edges, must_survive=probes, **self._aim(chosen, fault, on, app, target))
         if app is None and not probes and not self._run_names_app():
             settings = aiming.without_unneeded_application(chosen, fault, settings)
-        chosen = chosen if target else aiming.with_default_target(chosen, fault, settings)
+        chosen = chosen if target else aiming.with_default_variant(chosen, fault, settings)
         return self._block(chosen, fault, settings, start=start)
 
     def signal(
@@ -642,7 +642,7 @@ class Chaos:
         """
         expect = controls.collector(self._request) or Expect()
         _, definition = runner.find_experiment(self._located(fault))
-        return aiming.available_targets(definition, self._settings.open_cluster(), expect)
+        return aiming.available_variants(definition, self._settings.open_cluster(), expect)
 
     def load_test(
         self, name: str, *, variant: str = "", rates: tuple[float, float] | None = None, app: str | None = None
@@ -672,10 +672,10 @@ class Chaos:
             settings = replace(settings, app=app) if variant == PROBES_VARIANT else self._settings_with(app=app)
         return load_outcome.run(self._request, name, variant, rates, settings)
 
-    def _survived(self, chosen: Definition, fault: Fault, target: str, settings: Settings) -> Outcome:
+    def _survived(self, chosen: Definition, fault: Fault, variant: str, settings: Settings) -> Outcome:
         """Run the fault as an experiment, and return its outcome. The test fails unless the verdict is `pass`."""
         __tracebackhide__ = True
-        result = self._run(chosen, fault, target, settings)
+        result = self._run(chosen, fault, variant, settings)
         if result.verdict != Verdict.PASS:
             application = settings.app if isinstance(settings.app, str) else settings.app[0]
             headline = f"{application} {_HEADLINES[result.verdict]} {result.name}"
@@ -688,11 +688,11 @@ class Chaos:
         return str(self._request.path.parent / fault) if runner.names_file(fault) else fault
 
     def _aim(
-        self, chosen: Definition, fault: Fault, on: str | PodSelector | None, app: str | None, target: str
+        self, chosen: Definition, fault: Fault, on: str | PodSelector | None, app: str | None, variant: str
     ) -> dict[str, Any]:
         __tracebackhide__ = True
         return aiming.arguments(
-            chosen, fault, self._settings, on=on, app=app, target=target, run_names_app=self._run_names_app()
+            chosen, fault, self._settings, on=on, app=app, variant=variant, run_names_app=self._run_names_app()
         )
 
     def _run_names_app(self) -> bool:
@@ -733,10 +733,10 @@ class Chaos:
             )
         return settings
 
-    def _run(self, chosen: Definition, fault: Fault, target: str, settings: Settings) -> Experiment:
+    def _run(self, chosen: Definition, fault: Fault, variant: str, settings: Settings) -> Experiment:
         """Run the fault and record its result for the reports. If SIGINT or SIGTERM has arrived, then end pytest."""
         __tracebackhide__ = True
-        chosen = chosen if target else aiming.with_default_target(chosen, fault, settings)
+        chosen = chosen if variant else aiming.with_default_variant(chosen, fault, settings)
         with interrupt.track_signals() as was_interrupted:
             result = runner.run_chosen(chosen, fault, settings)
             self._request.node.user_properties.append((EXPERIMENT_REPORT_PROPERTY, msgspec.to_builtins(result)))

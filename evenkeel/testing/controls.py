@@ -28,7 +28,7 @@ def collector(request: Request) -> Expect | None:
     return request.getfixturevalue(full_name("expect")) if CONTROL_KEY in request.node.stash else None
 
 
-def run_experiment(request: Request, name: str, target: str, settings: Settings) -> Experiment:
+def run_experiment(request: Request, name: str, variant: str, settings: Settings) -> Experiment:
     """Run an experiment between two audits, and keep its result for the reports and for the controls that run last.
 
     After SIGINT or SIGTERM, the control still gets its verdict, and then pytest ends. A crash of Evenkeel ends pytest
@@ -42,7 +42,7 @@ def run_experiment(request: Request, name: str, target: str, settings: Settings)
     audits = request.getfixturevalue(full_name("audits"))
     with interrupt.track_signals() as was_interrupted:
         try:
-            result = runner.run(name, settings, target, audits)
+            result = runner.run(name, settings, variant, audits)
         except InternalError:
             pytest.exit(f"internal error in {name}:\n{traceback.format_exc()}", pytest.ExitCode.INTERNAL_ERROR)
         if was_interrupted():

@@ -119,7 +119,7 @@ class FaultBlock:
             raise RuntimeError(f"{self} is not in place; wait for the recovery within its block, after its start")
         default_limits = run.experiment.observe_s
         shortest_s, timeout_s = default_limits if within_s is None else (0, within_s)
-        waits_for_test = run.experiment.target in run.fault.retried_targets  # such as a blocked drain
+        waits_for_test = run.experiment.variant in run.fault.retried_variants  # such as a blocked drain
         since = self.times.injection_finished if within_s is None else self.times.injected
         deadline = (clock.now() if waits_for_test else since) + timeout_s
         # The block reads its shortest and longest wait from the experiment, so they are replaced for this one call.

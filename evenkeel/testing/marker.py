@@ -23,7 +23,7 @@ class Mark(NamedTuple):
     name: str
     app: str | None
     on: str | PodSelector | None
-    target: str
+    variant: str
     max_outage_s: float
 
 

@@ -1,7 +1,7 @@
 """The objects through which a test reads what Evenkeel's own probes and checks have measured during a fault.
 
-A `Target` is the result of one probe. Its `budget_s` is its outage limit, or None if it has none. A `collector` gathers
-the findings of the running control, and is None in an ordinary test. `not_measured` always raises an exception.
+A `RequestResult` is the result of one probe. Its `budget_s` is its outage limit, or None if it has none. A `collector`
+gathers the findings of the running control, and is None in an ordinary test. `not_measured` always raises an exception.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import pytest
 
 from evenkeel.audit.expect import Expect
 from evenkeel.base.result.measurement import TRAFFIC_KIND
-from evenkeel.base.result.model import RECOVERY_CHECK, Experiment, Target, Verdict
+from evenkeel.base.result.model import RECOVERY_CHECK, Experiment, RequestResult, Verdict
 from evenkeel.chaos.checks.evaluation import check_subject, outage_subject
 from evenkeel.chaos.result import explain
 from evenkeel.testing.figure import Figure, Named, Reading, is_accepted, not_measured
@@ -40,10 +40,10 @@ class Probes:
 
     _experiment: Experiment = field(repr=False)
     _collector: Expect | None = field(repr=False)
-    _targets: list[Target] = field(repr=False)
+    _request_results: list[RequestResult] = field(repr=False)
 
     def __str__(self) -> str:
-        return f"{self._experiment.name}: {'; '.join(map(explain, self._targets))}"
+        return f"{self._experiment.name}: {'; '.join(map(explain, self._request_results))}"
 
     @property
     def outage(self) -> Figure:
@@ -53,11 +53,11 @@ class Probes:
         does not have to survive the fault.
         """
         readings = []
-        for target in self._targets:
-            verdict = Verdict.PASS if target.budget_s is None else target.verdict
+        for request in self._request_results:
+            verdict = Verdict.PASS if request.budget_s is None else request.verdict
             # If requests still failed when the measurement ended (`cut_short`), the outage has no upper bound.
-            seconds = math.inf if target.cut_short else _max_outage_s(target)
-            readings.append(Reading(outage_subject(self._experiment, target), verdict, explain(target), seconds))
+            seconds = math.inf if request.cut_short else _max_outage_s(request)
+            readings.append(Reading(outage_subject(self._experiment, request), verdict, explain(request), seconds))
         return Figure(readings, self._collector)
 
     @property
@@ -66,9 +66,9 @@ class Probes:
         __tracebackhide__ = True
         result = self._experiment
         failed = sum(
-            target.failed
-            for target in self._targets
-            if target.budget_s is not None and not is_accepted(self._collector, outage_subject(result, target))
+            request.failed
+            for request in self._request_results
+            if request.budget_s is not None and not is_accepted(self._collector, outage_subject(result, request))
         )
         # A lack of CPU on the test machine, or a change by somebody else, may have caused the failures.
         if failed and (disturbance := result.starvation or result.interference):
@@ -76,7 +76,9 @@ class Probes:
         return failed
 
     def _figure(self, suffix: str) -> Figure:
-        return _of_checks(self._experiment, self._collector, [f"{target.name}-{suffix}" for target in self._targets])
+        return _of_checks(
+            self._experiment, self._collector, [f"{request.name}-{suffix}" for request in self._request_results]
+        )
 
     def _passed(self, suffix: str) -> bool:
         return self._figure(suffix).within_objective
@@ -111,12 +113,12 @@ class Outcome:
         if kind == "app" and result.unprobed:
             reason = f"was not probed during {result.name}: give it a Service, or pass --app-url"
             not_measured(self._collector, ", ".join(result.unprobed), reason)
-        targets = [target for target in result.targets if target.kind == kind]
-        if kind == "app" and not targets:  # a data store is probed in its own protocol
-            targets = [target for target in result.targets if target.application]
-        if not targets:
+        request_results = [request for request in result.targets if request.kind == kind]
+        if kind == "app" and not request_results:  # a data store is probed in its own protocol
+            request_results = [request for request in result.targets if request.application]
+        if not request_results:
             not_measured(self._collector, f"Experiment {result.name}, probe {kind}")
-        return Probes(result, self._collector, targets)
+        return Probes(result, self._collector, request_results)
 
     def duration(self, check: str) -> Figure:
         """Return the time in seconds that a step of the recovery took. `check` is the step's name in the report.
@@ -182,18 +184,20 @@ class Outcome:
         The test fails if no such request succeeded during the fault.
         """
         __tracebackhide__ = True
-        targets = {target.name: target for target in self.experiment.targets if target.kind == TRAFFIC_KIND}
-        if name not in targets:
-            pytest.fail(f"no request {name!r} was sent; the locustfile sent: {', '.join(targets) or 'nothing'}")
-        target = targets[name]
-        latency = target.latency.during
+        request_results = {request.name: request for request in self.experiment.targets if request.kind == TRAFFIC_KIND}
+        if name not in request_results:
+            pytest.fail(f"no request {name!r} was sent; the locustfile sent: {', '.join(request_results) or 'nothing'}")
+        request = request_results[name]
+        latency = request.latency.during
         if latency.p50_s is None or latency.p99_s is None:
             pytest.fail(f"no {name} succeeded during the fault, so its latency is unknown")
-        return RequestStats(name, target.requests, target.failed, _max_outage_s(target), latency.p50_s, latency.p99_s)
+        return RequestStats(
+            name, request.requests, request.failed, _max_outage_s(request), latency.p50_s, latency.p99_s
+        )
 
 
-def _max_outage_s(target: Target) -> float:
-    return round(max(target.affected_s, target.longest_outage_s + target.error_bar_s), 3)
+def _max_outage_s(request: RequestResult) -> float:
+    return round(max(request.affected_s, request.longest_outage_s + request.error_bar_s), 3)
 
 
 def _require_verdict(result: Experiment, collector: Expect | None) -> None:

@@ -70,15 +70,15 @@ class ProbeClient(Client):
         workloads = workloads_of(rest, Application(SERVICE, namespace, name))
         context = replace(self._context, applications=workloads[:1])  # requests to the Service reach the others too
         if self._request is not None:
-            targets = service_requests.named_request(context, profile, self._request, warm_up_s)
-        elif not (targets := service_requests.requests_for(context, profile, warm_up_s).targets):
+            requests = service_requests.named_request(context, profile, self._request, warm_up_s)
+        elif not (requests := service_requests.requests_for(context, profile, warm_up_s).probes):
             raise ProbeError(f"{self._service} has no TCP port, or the policy's `inside` leaves out its route")
         nodes = {pod.spec.node_name for workload in workloads for pod in pods_of(rest, workload)}
         avoided = nodes if placements.candidates(context, nodes) else set()
-        return probes.patient(context, service_requests.as_real_clients(targets), avoided)
+        return probes.patient(context, service_requests.as_real_clients(requests), avoided)
 
     def _service_result(self) -> ServiceResult:
         """Return whether the requests so far have tested the Service."""
-        sent = [Sent(request.target, request.history.calls) for request in self._probes.requests()]
+        sent = [Sent(request.probe, request.history.calls) for request in self._probes.requests()]
         accepted = self._settings.load_profile().accepts_untested(self._service)
         return replace(served.judge(self._service, sent), accepted=accepted)

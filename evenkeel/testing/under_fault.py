@@ -100,7 +100,7 @@ def run(name: str, test: Callable[[], None], mark: Mark, chaos: Chaos) -> None:
     __tracebackhide__ = True
     with running(_Runs(name, test, mark.max_outage_s), chaos._clients) as runs:
         try:
-            block = chaos.fault(mark.name, app=mark.app, on=mark.on, target=mark.target, start=False)
+            block = chaos.fault(mark.name, app=mark.app, on=mark.on, target=mark.variant, start=False)
         except (UsageError, pytest.UsageError, ClusterError, ValueError) as error:
             raise pytest.fail.Exception(f"under_fault: {error}", pytrace=False) from None
         problems = []

@@ -16,7 +16,7 @@ import msgspec
 from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.prober import http, inside, transport
 from evenkeel.chaos.clients.prober.schedule import ProbeScheduler
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from tests.chaos.fake_api import FakeApi
 
@@ -56,15 +56,15 @@ class ProbeSender(ProbeScheduler):
                 asyncio.run(self._probe(seq, due))
             sample = self._sent.pop()
             result = sample.outcome, sample.status, sample.content
-        if clock.now() - started > self._target.timeout_s:
+        if clock.now() - started > self._request.timeout_s:
             result = (ProbeOutcome.TIMEOUT,)
-        return Sample.of(self._target.name, seq, due, started, clock.now(), *result)
+        return Sample.of(self._request.name, seq, due, started, clock.now(), *result)
 
     def _call(self, server, seq):
-        target = self._target
-        headers = {"User-Agent": http.USER_AGENT, **http.custom_headers(target), **dict(target.identity)}
+        probe = self._request
+        headers = {"User-Agent": http.USER_AGENT, **http.custom_headers(probe), **dict(probe.identity)}
         body = self._body(seq)
-        status, data = server.serve(target.method, self._address.path, headers, json.loads(body) if body else None)
+        status, data = server.serve(probe.method, self._address.path, headers, json.loads(body) if body else None)
         response = transport.Response(status, data, content=http.content_of(b"", data))
         outcome = self._classify(response, started=float("inf"))  # the caller knows the duration
         if outcome is ProbeOutcome.THROTTLED:
@@ -151,7 +151,7 @@ def _sender(name, kind, host, port, entries, dns):
         method, path, _ = request.readline().decode().split()
         headers = dict(parse_headers(request))
     return ProbeSender(
-        Target(
+        Probe(
             name=name,
             url=f"{kind}://{address}:{port}{path}",
             method=method,

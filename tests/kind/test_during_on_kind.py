@@ -106,8 +106,8 @@ def test_probe_pods_see_an_outage_of_cluster_dns(bare_kind: Cluster, tmp_path: P
         finished = subprocess.run(command, capture_output=True, text=True)
     sys.stdout.write(finished.stderr + finished.stdout)
     run = model.decode((tmp_path / "run.json").read_bytes())
-    [(experiment, target)] = [
-        (candidate, target) for candidate in run.experiments for target in candidate.targets if target.failed
+    [(experiment, request)] = [
+        (candidate, request) for candidate in run.experiments for request in candidate.targets if request.failed
     ]
-    assert (target.service, "coredns" in experiment.target) == ("DNS", True)
-    assert target.longest_outage_s > 10
+    assert (request.service, "coredns" in experiment.target) == ("DNS", True)
+    assert request.longest_outage_s > 10

@@ -54,7 +54,7 @@ def outages_in_report(run: Run, probe: str) -> list[tuple[str, list[float]]]:
     return [
         (f"{experiment.name} {experiment.target}", [parse_timestamp(window.start), parse_timestamp(window.end)])
         for experiment in run.experiments
-        for target in experiment.targets
-        for window in target.outage_windows
-        if target.name == probe and window.duration_s > TOLERANCE_S
+        for request in experiment.targets
+        for window in request.outage_windows
+        if request.name == probe and window.duration_s > TOLERANCE_S
     ]

@@ -24,7 +24,7 @@ def experiment_targets() -> list[tuple[str, str]]:
     return [
         (catalogue.name_of(fault), target)
         for fault in sorted(catalogue.all_faults().values(), key=catalogue.name_of)
-        for target in fault.targets
+        for target in fault.variants
     ]
 
 

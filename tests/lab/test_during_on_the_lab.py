@@ -105,7 +105,7 @@ def test_probe_pods_let_their_nodes_be_drained_and_still_see_every_outage(lab: L
         f"node-drain {h}" for h in (tmp_path / "hosts").read_text().splitlines()
     ]
     assert [times for _, times in observed] == approximately(by_curl, run)
-    assert not any(target.probe_gaps for target in run.experiments[-1].targets)
+    assert not any(request.probe_gaps for request in run.experiments[-1].targets)
     assert kubectl(lab, f"get pods,configmaps -A -o name -l {RUN_ID_LABEL}") == ""
 
 
@@ -179,5 +179,5 @@ def test_an_observer_sees_a_rollout_after_a_new_token_and_an_api_restart_and_ctr
     assert kubectl(lab, f"get pods,configmaps -A -o name -l {RUN_ID_LABEL}") == ""
     [rollout] = [experiment for experiment in run.experiments if experiment.name == "rollout"]
     assert rollout.target == app.app
-    assert (f"service {app.app}" in [target.name for target in rollout.targets]) == (verbs == "*")
-    assert all(target.requests for target in rollout.targets)
+    assert (f"service {app.app}" in [request.name for request in rollout.targets]) == (verbs == "*")
+    assert all(request.requests for request in rollout.targets)

@@ -57,7 +57,7 @@ def test_blocked_probe_pods_name_an_ingress_rule_that_admits_them(
         with ingress_rules(lab, FROM_MACHINES, *advised["spec"]["ingress"]):
             admitted = kill_a_pod(lab, tmp_path)
     assert admitted.injected is not None, admitted.reason
-    [service] = [target for target in admitted.targets if target.name == "service reference/web"]
+    [service] = [request for request in admitted.targets if request.name == "service reference/web"]
     assert service.failed < service.requests / 2
     for worker in lab.spec.workers:
         assert "KUBE-ROUTER" not in lab.exec(worker.name, ["nft", "list", "ruleset"]).stdout

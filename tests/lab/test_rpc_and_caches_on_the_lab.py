@@ -49,9 +49,13 @@ def run_fault(lab: Lab, policy: Path, fault: str, *workloads: str) -> Result:
 
 def outage_s(result: Result, request: str = "") -> float:
     """Return the longest time for which the policy's probe with this request had failures."""
-    targets = [target for target in result.targets if target.functional and request in target.probe and target.requests]
-    assert targets, result.reason
-    return max(target.affected_s for target in targets)
+    request_results = [
+        request_result
+        for request_result in result.targets
+        if request_result.functional and request in request_result.probe and request_result.requests
+    ]
+    assert request_results, result.reason
+    return max(request.affected_s for request in request_results)
 
 
 def test_memcached_keeps_storing_keys_when_a_pod_is_killed(lab: Lab) -> None:

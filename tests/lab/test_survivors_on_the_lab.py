@@ -148,7 +148,7 @@ def fail_a_node(lab: Lab, namespace: str, folder: Path, *options: str) -> tuple[
     [row] = [row for row in run.matrix.rows if row.name == f"{namespace}/web"]
     [cell] = [cell for cell in row.cells if cell.scenario is Scenario.NODE]
     [experiment] = run.experiments
-    [traffic] = [target for target in experiment.targets if target.kind == TRAFFIC_KIND]
+    [traffic] = [request for request in experiment.targets if request.kind == TRAFFIC_KIND]
     return cell.estimate, experiment, traffic.affected_s
 
 

@@ -46,7 +46,7 @@ def test_system_elects_a_new_leader_in_time_when_its_leader_is_killed(lab: Lab, 
     assert outcome.verdict == "pass", outcome.reason or reasons(outcome)
     assert result.proof.before != result.proof.after
     probed = {name} if leader_based_systems()[name].probe else set()
-    assert {*probed, "app", "api-write"} <= {target.name for target in result.targets if target.requests}
+    assert {*probed, "app", "api-write"} <= {request.name for request in result.targets if request.requests}
     followed = [check for check in result.checks if check.name == acknowledged_writes.DATA_CHECK_NAME]
     assert bool(followed) == (leader_based_systems()[name].write_check_suffix is not None)
 

@@ -97,7 +97,7 @@ def test_the_fault_is_proven_healed_and_measured(lab: Lab, run: dict[str, Any], 
     assert experiment["proof"]["proven"], experiment["reason"]
     assert experiment["verdict"] in ("pass", "fail") or is_only_late_on_a_starved_host(experiment), experiment["reason"]
     assert experiment["injected"] < experiment["healed"] <= experiment["healthy"]
-    is_light = not catalogue.fault(fault).control_plane_targets
+    is_light = not catalogue.fault(fault).control_plane_variants
     for target in experiment["targets"]:
         is_rare = is_light and target["kind"].startswith("api-")
         assert target["requests"] > 10 / (LIGHT_API_PROBE_INTERVAL_S if is_rare else lab.costly_probe_interval_s)

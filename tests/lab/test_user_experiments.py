@@ -45,6 +45,6 @@ def test_the_action_is_measured_verified_and_rolled_back(
     assert result.proof.proven
     assert [check.verdict for check in result.checks if check.name == "chaos-toolkit"] == ["pass"]
     assert not [node.name for node in context.nodes() if node.spec.unschedulable]
-    assert {"app", "api-write"} <= {target.name for target in result.targets if target.requests}
+    assert {"app", "api-write"} <= {request.name for request in result.targets if request.requests}
     assert context.health_problems() == []
     assert desired_replicas(context.workload()) == 4

@@ -34,10 +34,10 @@ from evenkeel.base.result.model import (
     PrometheusObservation,
     Proof,
     Quantiles,
+    RequestResult,
     Run,
     RunDiff,
     State,
-    Target,
     Tool,
     Verdict,
     Waiver,
@@ -256,7 +256,7 @@ def _target(
     end: float = 30.0,
     seed: int = 1,
     slow: float = 0.0,
-) -> Target:
+) -> RequestResult:
     """Return a target that was probed every 50 ms, starting 10 s before the injection.
 
     `outages` holds (start, duration) pairs in seconds, relative to the injection.
@@ -293,7 +293,7 @@ def _target(
         )
     longest = max((w.duration_s for w in windows), default=0.0)
     normal_latency = Quantiles(p50_s=0.0027, p99_s=0.0061, max_s=0.0094)
-    return Target(
+    return RequestResult(
         name=name,
         kind=name,
         budget_s=limit_s,

@@ -164,8 +164,8 @@ def test_the_justification_of_a_waiver_appears_once(run: Run) -> None:
 
 
 def test_an_outage_over_its_limit_by_less_than_the_error_bar_explains_its_pass(run: Run) -> None:
-    target = run.experiments[1].targets[0]
-    run.experiments[1].targets[0] = msgspec.structs.replace(target, budget_s=0.0, verdict=Verdict.PASS)
+    request = run.experiments[1].targets[0]
+    run.experiments[1].targets[0] = msgspec.structs.replace(request, budget_s=0.0, verdict=Verdict.PASS)
     assert html.render(run).count("<small>not proven to exceed the limit</small>") == 1
 
 

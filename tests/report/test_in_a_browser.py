@@ -203,8 +203,10 @@ def test_a_hostile_url_and_hostile_names_stay_text(page: Page, hostile: Run, tmp
 
 
 def test_the_latency_table_fits_a_laptop(page: Page, run: Run, tmp_path: Path) -> None:
-    targets = run.experiments[0].targets
-    targets[0] = replace(targets[0], probe="GET /api/v1/orders/recent/summary (the readiness path of its container)")
+    request_results = run.experiments[0].targets
+    request_results[0] = replace(
+        request_results[0], probe="GET /api/v1/orders/recent/summary (the readiness path of its container)"
+    )
     (tmp_path / "wide.html").write_text(html.render(run))
     page.set_viewport(1366, 768)
     page.open(tmp_path / "wide.html")
@@ -247,9 +249,13 @@ def test_a_timeline_has_room_for_long_times_and_similar_names(page: Page, run: R
     fault = next(experiment for experiment in run.experiments if experiment.fault == "F-10")
     requests = ["GET /api/client/features to flags/unleash", f"GET {'/features' * 30} to flags/unleash"]
     names = [request + manner for request in requests for manner in ("", " (kept alive)")]
-    targets = [replace(target, name=name, budget_s=345) for target, name in zip(fault.targets, names, strict=True)]
+    request_results = [
+        replace(request, name=name, budget_s=345) for request, name in zip(fault.targets, names, strict=True)
+    ]
     phases = [*fault.phases, replace(fault.phases[-1], since_injection_s=755)]
-    run.experiments[run.experiments.index(fault)] = replace(fault, targets=targets, phases=phases, verdict=Verdict.FAIL)
+    run.experiments[run.experiments.index(fault)] = replace(
+        fault, targets=request_results, phases=phases, verdict=Verdict.FAIL
+    )
     (tmp_path / "long.html").write_text(html.render(run, "0" * 64))
     page.open(tmp_path / "long.html")
     labels = page.run("[...document.querySelectorAll('.t-name')].map(node => node.firstChild.data)")

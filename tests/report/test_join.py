@@ -9,7 +9,7 @@ import pytest
 from typer.testing import CliRunner
 
 from evenkeel.base.result.matrix import Matrix, Row
-from evenkeel.base.result.model import Cluster, Control, Experiment, Finding, Run, State, Target, Verdict
+from evenkeel.base.result.model import Cluster, Control, Experiment, Finding, RequestResult, Run, State, Verdict
 from evenkeel.base.result.verdict import summarize
 from evenkeel.cli.main import build_app
 from evenkeel.report import runs
@@ -72,8 +72,8 @@ def test_join_writes_one_report_and_copies_the_sample_files(tmp_path: Path) -> N
     for hour in (1, 2):
         folder = tmp_path / str(hour)
         folder.mkdir()
-        target = Target(name="app", verdict=Verdict.PASS, samples=f"{hour}.samples")
-        leader_kill = Experiment(name=f"leader-kill-{hour}", verdict=Verdict.PASS, targets=[target])
+        request = RequestResult(name="app", verdict=Verdict.PASS, samples=f"{hour}.samples")
+        leader_kill = Experiment(name=f"leader-kill-{hour}", verdict=Verdict.PASS, targets=[request])
         runs.write_run(
             msgspec.structs.replace(partial_run(hour, control(Verdict.PASS)), experiments=[leader_kill]), folder
         )
@@ -97,8 +97,8 @@ def test_only_regular_sample_files_inside_the_run_directory_are_copied(tmp_path:
     (folder / "link").symlink_to(tmp_path / "secret")
     (folder / "own").write_text("probed")
     sample_paths = ["../secret", "../run/own", str(tmp_path / "secret"), "link", "own", "gone"]
-    targets = [Target(name="app", verdict=Verdict.PASS, samples=name) for name in sample_paths]
+    request_results = [RequestResult(name="app", verdict=Verdict.PASS, samples=name) for name in sample_paths]
     run = msgspec.structs.replace(
-        partial_run(1), experiments=[Experiment(name="x", verdict=Verdict.PASS, targets=targets)]
+        partial_run(1), experiments=[Experiment(name="x", verdict=Verdict.PASS, targets=request_results)]
     )
     assert runs.sample_files(run, folder) == ["own"]

@@ -12,7 +12,7 @@ from evenkeel.base.result import model
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Basis, Cause, Cell, Effect, Matrix, Row, Scenario, TargetImpact
 from evenkeel.base.result.measurement import measured_cell, with_measurements, worst_measurement
-from evenkeel.base.result.model import Experiment, ProbeGap, Proof, Run, Target, Verdict
+from evenkeel.base.result.model import Experiment, ProbeGap, Proof, RequestResult, Run, Verdict
 from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.report import changes, html, junit, markdown, matrix
 from evenkeel.report.terminal import text
@@ -59,7 +59,7 @@ PARTIAL_THEN_TOTAL = target(0, timeline=[*buckets(0, 45, 1 / 3), *buckets(45, 8,
     ],
 )
 def test_a_measurement_agrees_with_or_refutes_its_estimate(
-    cell: Cell, probed: Target, impact: str, agreement: str
+    cell: Cell, probed: RequestResult, impact: str, agreement: str
 ) -> None:
     measurement = worst_measurement(CART, cell, [experiment(probed)])
     assert measurement is not None

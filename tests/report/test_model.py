@@ -12,9 +12,9 @@ from evenkeel.base.result.model import (
     Control,
     Experiment,
     Finding,
+    RequestResult,
     Run,
     State,
-    Target,
     Verdict,
     VerdictCounts,
     decode,
@@ -47,7 +47,7 @@ def test_a_run_survives_writing_and_reading() -> None:
             name="pod-kill",
             verdict=Verdict.PASS,
             targets=[
-                Target(
+                RequestResult(
                     name="app",
                     verdict=Verdict.PASS,
                     timeline=[Bucket(t_s=-0.25, ok=5, failed=0, max_latency_s=0.003)],

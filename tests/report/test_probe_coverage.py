@@ -7,7 +7,7 @@ from collections.abc import Callable
 import pytest
 
 from evenkeel.base import profile
-from evenkeel.base.result.model import Experiment, Run, Target, Verdict
+from evenkeel.base.result.model import Experiment, RequestResult, Run, Verdict
 from evenkeel.base.result.probe_summary import REACHABLE_ONLY, with_probes
 from evenkeel.report import html, markdown
 from evenkeel.report.terminal import text
@@ -15,11 +15,11 @@ from tests.chaos.recovery.seen_failing import evaluate_recovery
 
 
 def experiment(probe: str, *, functional: bool, unprobed: list[str]) -> Experiment:
-    target = Target(
+    request = RequestResult(
         name="app", kind="app", probe=probe, functional=functional, verdict=Verdict.PASS, requests=9, budget_s=1
     )
     result = Experiment(
-        name="pod-kill", application="shop/web", verdict=Verdict.PASS, targets=[target], unprobed=unprobed
+        name="pod-kill", application="shop/web", verdict=Verdict.PASS, targets=[request], unprobed=unprobed
     )
     result.reason = with_probes("within every limit", result)
     return result

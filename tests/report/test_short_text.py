@@ -30,8 +30,8 @@ def test_a_large_run_with_faults_and_load_tests_fits_one_screen(example) -> None
 
 
 def test_what_was_probed_is_said_once(run: Run) -> None:
-    target = replace(run.experiments[0].targets[0], kind="app", probe="GET /healthz", requests=9, functional=False)
-    run.experiments = [replace(run.experiments[0], targets=[target], application="Deployment shop/web")] * 35
+    request = replace(run.experiments[0].targets[0], kind="app", probe="GET /healthz", requests=9, functional=False)
+    run.experiments = [replace(run.experiments[0], targets=[request], application="Deployment shop/web")] * 35
     for output in (short_text.render([run]), text.render(run)):
         assert words(output).count(REACHABLE_ONLY) == 1
 

@@ -56,8 +56,8 @@ def test_a_probe_gap_is_marked_and_its_error_bar_is_shown(power_cut: Experiment)
     assert power_cut.injected is not None
     injected = parse_timestamp(power_cut.injected)
     gap = ProbeGap(start=timestamp(injected + 2.0), end=timestamp(injected + 8.0), why="no probe was sent")
-    target = msgspec.structs.replace(power_cut.targets[0], outage_windows=[], probe_gaps=[gap], error_bar_s=6.05)
-    svg = draw_svg(msgspec.structs.replace(power_cut, targets=[target]))
+    request = msgspec.structs.replace(power_cut.targets[0], outage_windows=[], probe_gaps=[gap], error_bar_s=6.05)
+    svg = draw_svg(msgspec.structs.replace(power_cut, targets=[request]))
     scale = {node.text: float(node.get("x", "")) for node in by_class(svg, "t-tick")}
     per_second = (scale["10 s"] - scale["0 s"]) / 10
     [gap_mark] = by_class(svg, "t-gap")
@@ -86,12 +86,12 @@ def test_events_are_numbered_in_chronological_order(power_cut: Experiment) -> No
 
 
 def test_the_latency_curve_breaks_where_no_probe_succeeded(power_cut: Experiment) -> None:
-    target = next(t for t in power_cut.targets if t.name == "api-write")
-    failed_buckets = sum(1 for b in target.timeline if b.ok == 0)
+    request = next(t for t in power_cut.targets if t.name == "api-write")
+    failed_buckets = sum(1 for b in request.timeline if b.ok == 0)
     assert failed_buckets > 0
     path = by_class(draw_svg(power_cut), "t-latency")[1].get("d", "")
     assert path.count("M") == 2 + sum(
-        1 for a, b in zip(target.timeline, target.timeline[1:], strict=False) if a.ok and not b.ok and b.t_s > 3
+        1 for a, b in zip(request.timeline, request.timeline[1:], strict=False) if a.ok and not b.ok and b.t_s > 3
     )
 
 

@@ -9,7 +9,7 @@ from xml.etree import ElementTree
 import pytest
 from msgspec.structs import replace
 
-from evenkeel.base.result.model import Run, State, Target, Verdict
+from evenkeel.base.result.model import RequestResult, Run, State, Verdict
 from evenkeel.base.result.plan import Omission
 from evenkeel.report import html, junit, markdown, matrix
 from evenkeel.report.terminal import short_text, text
@@ -84,8 +84,8 @@ def test_a_cell_with_a_weakness_is_not_called_allowed() -> None:
 
 def test_the_requests_that_show_a_weakness_do_not_pass_in_its_fault() -> None:
     run = planned(CUT)
-    target = Target(name="GET /cart", verdict=Verdict.PASS, budget_s=15, failed=3, shows_weakness=True)
-    run.experiments[0] = replace(run.experiments[0], verdict=Verdict.FAIL, targets=[target])
+    request = RequestResult(name="GET /cart", verdict=Verdict.PASS, budget_s=15, failed=3, shows_weakness=True)
+    run.experiments[0] = replace(run.experiments[0], verdict=Verdict.FAIL, targets=[request])
     verdict = html.render(run).partition('<th scope="row">GET /cart')[2].partition("</td>")[0]
     assert ("v-fail" in verdict, "v-pass" in verdict) == (True, False)
 

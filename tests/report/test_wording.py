@@ -9,9 +9,9 @@ from evenkeel.base.result.model import (
     Experiment,
     Finding,
     ProbeGap,
+    RequestResult,
     Run,
     State,
-    Target,
     Verdict,
     Waiver,
 )
@@ -108,8 +108,8 @@ def test_the_target_with_the_worst_outage_is_named(run: Run) -> None:
 
 
 def test_an_outage_over_its_limit_by_less_than_the_error_bar_explains_its_pass() -> None:
-    target = Target(name="app", budget_s=0.0, verdict=Verdict.PASS, longest_outage_s=0.1, error_bar_s=0.1)
-    experiment = Experiment(name="pod-kill", verdict=Verdict.PASS, targets=[target])
+    request = RequestResult(name="app", budget_s=0.0, verdict=Verdict.PASS, longest_outage_s=0.1, error_bar_s=0.1)
+    experiment = Experiment(name="pod-kill", verdict=Verdict.PASS, targets=[request])
     assert wording.worst_outage(experiment) == ("app out for 100 ms (± 100 ms), not proven to exceed the 0 s allowed")
 
 
@@ -123,6 +123,6 @@ def test_a_finding_shows_its_field_and_its_waiver() -> None:
 
 def test_a_probe_gap_is_not_reported_as_no_outage() -> None:
     gap = ProbeGap(start=STARTED, end="2026-01-31T09:30:06.000Z", why="no probe was sent")
-    target = Target(name="app", budget_s=4.0, verdict=Verdict.UNKNOWN, error_bar_s=6.05, probe_gaps=[gap])
-    experiment = Experiment(name="pod-kill", verdict=Verdict.UNKNOWN, targets=[target])
+    request = RequestResult(name="app", budget_s=4.0, verdict=Verdict.UNKNOWN, error_bar_s=6.05, probe_gaps=[gap])
+    experiment = Experiment(name="pod-kill", verdict=Verdict.UNKNOWN, targets=[request])
     assert wording.worst_outage(experiment) == "app out for 0 s (± 6.05 s) of 4 s allowed"

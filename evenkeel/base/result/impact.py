@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 
 from evenkeel.base.result.matrix import Cell, Effect
-from evenkeel.base.result.model import BUCKET_S, EPISODE_GAP_S, Bucket, Experiment, Target, parse_timestamp
+from evenkeel.base.result.model import BUCKET_S, EPISODE_GAP_S, Bucket, Experiment, RequestResult, parse_timestamp
 
 NEGLIGIBLE_OUTAGE_S = 1.0  # the matrix calls a disturbance of this length `ok`
 MIN_FAILED_REQUESTS = 3  # fewer have no meaningful share or duration
@@ -47,15 +47,15 @@ class Impact:
         return f"{state} {length} s"
 
 
-def measure_impact(target: Target, experiment: Experiment) -> Impact:
+def measure_impact(request: RequestResult, experiment: Experiment) -> Impact:
     """Return the worst episode of failed requests in the timeline of `target`."""
-    buckets = target.timeline
-    for gap in target.probe_gaps:  # failures in a probe gap may be the prober's own
+    buckets = request.timeline
+    for gap in request.probe_gaps:  # failures in a probe gap may be the prober's own
         start = _since_injection_s(experiment, gap.start)
         end = _since_injection_s(experiment, gap.end)
         buckets = [bucket for bucket in buckets if not start <= bucket.t_s < end]
     worst = max(map(_classify, _episodes(buckets)), key=lambda candidate: candidate.severity, default=Impact())
-    return replace(worst, cut_short=target.cut_short)
+    return replace(worst, cut_short=request.cut_short)
 
 
 def _since_injection_s(experiment: Experiment, time: str) -> float:

@@ -1,6 +1,6 @@
 """Compares the cells of the failure matrix with measurements, and replaces estimates by them.
 
-A `Target` is an endpoint that was probed. As a string, a target is what a fault hits, such as "Node a". A cell has a
+As a string, a target is what a fault hits, such as "Node a". A cell has a
 `chain` if its outage is due to a dependency, which is the chain's last entry. `experiment.hit` lists the workloads and
 Services whose pods the fault hit. A `blocked` cell is a drain or rollout that never ends while the service still works.
 """
@@ -37,7 +37,7 @@ from evenkeel.base.result.matrix import (
     Scenario,
     TargetImpact,
 )
-from evenkeel.base.result.model import Experiment, Target, Verdict
+from evenkeel.base.result.model import Experiment, RequestResult, Verdict
 
 STANDARD_ERRORS = 3.0  # a share that is further from its estimate is not chance
 MIN_EXPECTED_FAILURES = 10  # fewer may all miss the failed pods by chance
@@ -270,15 +270,17 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
     The result is None if the experiment says nothing about the cell: no target fits, or no harm was seen but the
     measurement is incomplete, or the fault spared the service and did not test an estimated outage.
     """
-    direct = [target for target in experiment.targets if _measures_cell(experiment, target, row, cell)]
-    targets = direct or [target for target in experiment.targets if _shows_harm(experiment, target, row, cell)]
-    if not targets:
+    direct = [request for request in experiment.targets if _measures_cell(experiment, request, row, cell)]
+    request_results = direct or [
+        request for request in experiment.targets if _shows_harm(experiment, request, row, cell)
+    ]
+    if not request_results:
         return None
     # The user's own clients count only if the probes saw no harm, because probes measure it more precisely.
-    if _worst_impact(targets, experiment).effect is Effect.OK:
-        targets = [*targets, *_failed_journeys(experiment, row)]
-    worst = _worst_impact(targets, experiment)
-    incomplete_reason = _incomplete_reason(experiment, targets)
+    if _worst_impact(request_results, experiment).effect is Effect.OK:
+        request_results = [*request_results, *_failed_journeys(experiment, row)]
+    worst = _worst_impact(request_results, experiment)
+    incomplete_reason = _incomplete_reason(experiment, request_results)
     if incomplete_reason and worst.effect is Effect.OK:
         return None
     hit = experiment.target.partition(" (")[0]
@@ -288,33 +290,37 @@ def _measure(row: Row, cell: Cell, experiment: Experiment, number: int) -> Measu
     unhurt_bystander = worst.effect is Effect.OK and _stood_by(row, cell, experiment)
     if unhurt_bystander and (estimate.effect in (Effect.OK, Effect.UNKNOWN) or _missed_cause(row, cell, experiment)):
         return None
-    functional = any(target.functional or target.kind != "app" for target in targets)
-    by_user = any((target.functional and not target.by_default) or target.kind != "app" for target in targets)
+    functional = any(request.functional or request.kind != "app" for request in request_results)
+    by_user = any(
+        (request.functional and not request.by_default) or request.kind != "app" for request in request_results
+    )
     doubt = _missed_case_reason(row, estimate, experiment, hit, by_user=by_user)
     if not direct:
         doubt = doubt or "the fault is only one case of this scenario"
     agreement, reason = _compare(
-        estimate, worst, experiment, incomplete_reason, doubt or _too_rare_reason(estimate, targets)
+        estimate, worst, experiment, incomplete_reason, doubt or _too_rare_reason(estimate, request_results)
     )
     return Measurement(
         impact=worst,
         agreement=agreement,
         reason=reason,
-        probes=list(dict.fromkeys(target.probe for target in targets if target.probe)),
+        probes=list(dict.fromkeys(request.probe for request in request_results if request.probe)),
         functional=functional,
         experiment_number=number,
         target=hit,
         estimate=estimate,
-        over_limit=_is_over_limit(worst, targets, cell.allowed_s),
+        over_limit=_is_over_limit(worst, request_results, cell.allowed_s),
         representative=not incomplete_reason and not doubt and not unhurt_bystander,
         has_other_cause=bool(cell.chain and experiment.hit) and _missed_cause(row, cell, experiment),
     )
 
 
-def _failed_journeys(experiment: Experiment, row: Row) -> list[Target]:
+def _failed_journeys(experiment: Experiment, row: Row) -> list[RequestResult]:
     """Return the user's own clients that had failures, and that are attributed to the service of `row`."""
-    attributed = (target for target in experiment.targets if (target.kind, target.service) == (TRAFFIC_KIND, row.name))
-    return [target for target in attributed if target.failed]
+    attributed = (
+        request for request in experiment.targets if (request.kind, request.service) == (TRAFFIC_KIND, row.name)
+    )
+    return [request for request in attributed if request.failed]
 
 
 def _stood_by(row: Row, cell: Cell, experiment: Experiment) -> bool:
@@ -337,26 +343,26 @@ def _missed_cause(row: Row, cell: Cell, experiment: Experiment) -> bool:
     return f"Service {cell.chain[-1]}" not in (experiment.hit or ()) if cell.chain else _stood_by(row, cell, experiment)
 
 
-def _measures_cell(experiment: Experiment, target: Target, row: Row, cell: Cell) -> bool:
+def _measures_cell(experiment: Experiment, request: RequestResult, row: Row, cell: Cell) -> bool:
     """Return whether the experiment caused the scenario of `cell`, and `target` probed the service of `row`.
 
     `target` is an endpoint that was probed. The experiment's fault must be the one that tests the cell, or the one that
     applies the same scenario to the leader of the service. A `shared` row is a service that all others need, such as
     the API. If a row `shares_workload` with other rows, only a probe of its own Service counts.
     """
-    if row.shares_workload and target.service != row.name:
+    if row.shares_workload and request.service != row.name:
         return False
-    if experiment.fault and experiment.fault == cell.fault and target.kind == row.probed_as:
+    if experiment.fault and experiment.fault == cell.fault and request.kind == row.probed_as:
         # A pod failure or a rollout hits one workload. Unless `hit` can tell, that must be the experiment's own.
         hit_unknown = row.shared or experiment.hit is None
         if cell.scenario.traits.hits_one_workload and hit_unknown and experiment.application not in row.workloads:
             return False
-        return row.shared or (target.application or experiment.application) in row.workloads
-    hit_leader = experiment.fault == LEADER_FAULTS.get(cell.scenario) and target.kind != row.probed_as
-    return hit_leader and target.application in row.workloads
+        return row.shared or (request.application or experiment.application) in row.workloads
+    hit_leader = experiment.fault == LEADER_FAULTS.get(cell.scenario) and request.kind != row.probed_as
+    return hit_leader and request.application in row.workloads
 
 
-def _shows_harm(experiment: Experiment, target: Target, row: Row, cell: Cell) -> bool:
+def _shows_harm(experiment: Experiment, request: RequestResult, row: Row, cell: Cell) -> bool:
     """Return whether requests to the service of `row` failed in some case of the scenario, whichever pods it hit.
 
     `target` is an endpoint that was probed, and must belong to that service. A case of the scenario is the fault that
@@ -364,22 +370,24 @@ def _shows_harm(experiment: Experiment, target: Target, row: Row, cell: Cell) ->
     """
     faults = (cell.fault, *RELATED_FAULTS.get(cell.scenario, ()))
     is_case = (experiment.fault and experiment.fault in faults) or cell.scenario in (experiment.observed or ())
-    if not is_case or target.kind != row.probed_as:
+    if not is_case or request.kind != row.probed_as:
         return False
-    if row.shares_workload and target.service != row.name:
+    if row.shares_workload and request.service != row.name:
         return False
-    probed_row = row.shared or (target.application or experiment.application) in row.workloads
-    return probed_row and _worst_impact([target], experiment).effect is not Effect.OK
+    probed_row = row.shared or (request.application or experiment.application) in row.workloads
+    return probed_row and _worst_impact([request], experiment).effect is not Effect.OK
 
 
-def _worst_impact(targets: Sequence[Target], experiment: Experiment) -> Impact:
+def _worst_impact(request_results: Sequence[RequestResult], experiment: Experiment) -> Impact:
     """Return the worst impact on the targets, with the total of the requests that failed because of a weakness.
 
     If the impact looks negligible but a target exceeded its limit, it counts as an outage of that target's length.
     """
-    worst = max((measure_impact(target, experiment) for target in targets), key=lambda candidate: candidate.severity)
-    worst = replace(worst, failed=sum(target.failed for target in targets if target.shows_weakness))
-    over_limit_s = [target.affected_s for target in targets if target.verdict is Verdict.FAIL]
+    worst = max(
+        (measure_impact(request, experiment) for request in request_results), key=lambda candidate: candidate.severity
+    )
+    worst = replace(worst, failed=sum(request.failed for request in request_results if request.shows_weakness))
+    over_limit_s = [request.affected_s for request in request_results if request.verdict is Verdict.FAIL]
     return (
         replace(worst, effect=Effect.OUT, seconds=max(over_limit_s))
         if over_limit_s and worst.effect is Effect.OK
@@ -387,7 +395,7 @@ def _worst_impact(targets: Sequence[Target], experiment: Experiment) -> Impact:
     )
 
 
-def _is_over_limit(impact: Impact, targets: Sequence[Target], allowed_s: float | None) -> bool:
+def _is_over_limit(impact: Impact, request_results: Sequence[RequestResult], allowed_s: float | None) -> bool:
     """Return whether the impact lasted longer than `allowed_s`.
 
     If every target has already passed or failed against this same limit, those verdicts are used, because they allow
@@ -395,8 +403,10 @@ def _is_over_limit(impact: Impact, targets: Sequence[Target], allowed_s: float |
     """
     if allowed_s is None or impact.effect is Effect.OK:
         return False
-    if all(target.budget_s == allowed_s and target.verdict in (Verdict.PASS, Verdict.FAIL) for target in targets):
-        return any(target.verdict is Verdict.FAIL for target in targets)
+    if all(
+        request.budget_s == allowed_s and request.verdict in (Verdict.PASS, Verdict.FAIL) for request in request_results
+    ):
+        return any(request.verdict is Verdict.FAIL for request in request_results)
     return impact.seconds > allowed_s
 
 
@@ -431,9 +441,9 @@ def _overloaded_workload(estimate: Cell) -> str:
     return estimate.causes[0].object if is_overload else ""
 
 
-def _too_rare_reason(estimate: Cell, targets: Sequence[Target]) -> str:
+def _too_rare_reason(estimate: Cell, request_results: Sequence[RequestResult]) -> str:
     """Return a reason if the probes were too infrequent to notice the estimated partial outage; otherwise empty."""
-    timelines = [target.timeline for target in targets if target.timeline]
+    timelines = [request.timeline for request in request_results if request.timeline]
     if estimate.effect is not Effect.PART or not timelines:
         return ""
     rate = max(map(request_rate, timelines))
@@ -441,13 +451,13 @@ def _too_rare_reason(estimate: Cell, targets: Sequence[Target]) -> str:
     return TOO_FEW_REQUESTS if rate * estimated.seconds * estimated.share < MIN_EXPECTED_FAILURES else ""
 
 
-def _incomplete_reason(experiment: Experiment, targets: Sequence[Target]) -> str:
+def _incomplete_reason(experiment: Experiment, request_results: Sequence[RequestResult]) -> str:
     """Return why the real impact may be worse than the measured one, or an empty string."""
     if experiment.stop_reason:
         return "a stop condition ended the fault"
-    if any(target.cut_short for target in targets):
+    if any(request.cut_short for request in request_results):
         return "requests still failed when the fault ended"
-    if any(target.probe_gaps or target.verdict is Verdict.UNKNOWN for target in targets):
+    if any(request.probe_gaps or request.verdict is Verdict.UNKNOWN for request in request_results):
         return "the probes have gaps"
     return ""
 

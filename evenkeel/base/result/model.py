@@ -300,7 +300,7 @@ class Bucket(Struct, frozen=True, array_like=True):
     )
 
 
-class Target(Struct, kw_only=True, frozen=True):
+class RequestResult(Struct, kw_only=True, frozen=True):
     """An endpoint that was probed during the fault, with its outages and its recovery objective."""
 
     name: Annotated[str, Meta(examples=["api-write"])]
@@ -472,7 +472,7 @@ class Experiment(Struct, kw_only=True):
     healthy: Annotated[Timestamp | None, Meta(description="the cluster was healthy again; null: it never was")] = None
     finished: Annotated[Timestamp | None, Meta(description="the experiment ended")] = None
     phases: list[Phase] = []
-    targets: list[Target] = []
+    targets: list[RequestResult] = []
     unprobed: Annotated[list[str], Meta(description="applications under test that no probe was sent to")] = []
     services: Annotated[list[ServiceResult], Meta(description="its applications; empty for the fault of a plan")] = []
     checks: list[Check] = []

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from evenkeel.base.result.model import Experiment, Target
+from evenkeel.base.result.model import Experiment, RequestResult
 
 REACHABLE_ONLY = "shows that it is reachable, not that it works"
 
@@ -13,16 +13,16 @@ def describe_probes(*experiments: Experiment) -> str:
     If none of its probes is a real request, such as when all are health checks, the sentence warns that they show only
     that it is reachable. The result is empty if the experiments name no probed or unprobed application.
     """
-    by_application: dict[str, list[Target]] = {}
+    by_application: dict[str, list[RequestResult]] = {}
     for experiment in experiments:
-        for target in experiment.targets:
-            if target.kind == "app" and target.probe and target.requests:
-                by_application.setdefault(target.application or experiment.application, []).append(target)
+        for request in experiment.targets:
+            if request.kind == "app" and request.probe and request.requests:
+                by_application.setdefault(request.application or experiment.application, []).append(request)
     unprobed = dict.fromkeys(name for experiment in experiments for name in experiment.unprobed)
     sentences = [f"{name} was not probed, so this result says nothing about it." for name in unprobed]
-    for name, targets in by_application.items():
-        probes = " and ".join(dict.fromkeys(target.probe for target in targets))
-        caveat = "" if any(target.functional for target in targets) else f", which {REACHABLE_ONLY}"
+    for name, request_results in by_application.items():
+        probes = " and ".join(dict.fromkeys(request.probe for request in request_results))
+        caveat = "" if any(request.functional for request in request_results) else f", which {REACHABLE_ONLY}"
         sentences.append(f"{name} was probed with {probes}{caveat}.")
     return " ".join(sentences)
 

@@ -6,6 +6,6 @@ each contribute a check, and returns a `summary.Conclusion`. `verdict.decide` th
 conclusion's `ExperimentRecord`. Judging does not read the cluster, so a saved history can be judged again with
 another policy. Only `audits` and `audit_detection` read the cluster, while the experiment runs.
 
-Read `judge` first, and then `verdict`. In this package, a "target" is usually a probe or another named request, or the
+Read `judge` first, and then `verdict`. In this package, a "request" is usually a probe or another named request, or the
 result that was measured for it.
 """

@@ -49,14 +49,14 @@ class ObservedDisruption:
     """One event in the cluster, with the pods that it took out of service."""
 
     kind: DisruptionKind
-    target: str  # such as "Node a"
+    victim: str  # such as "Node a"
     start: float
     episode: NodeEpisode | None = None
     lead_s: float = 0.0  # how much earlier it may have begun than the cluster noticed
     losses: list[PodLoss] = field(default_factory=list)
 
     def __str__(self) -> str:
-        return f"{self.kind.partition('-')[2] or self.kind} of {self.target}"
+        return f"{self.kind.partition('-')[2] or self.kind} of {self.victim}"
 
     @property
     def end(self) -> float:
@@ -107,7 +107,7 @@ def find_disruptions(
         if disruption is None:
             if _is_rollout(loss):
                 workload = f"{loss.pod.partition('/')[0]}/{loss.owner}"
-                kind, target, instance = DisruptionKind.ROLLOUT, workload, loss.revision
+                kind, victim, instance = DisruptionKind.ROLLOUT, workload, loss.revision
             else:
                 if loss.evicted:
                     kind = DisruptionKind.EVICTION
@@ -115,8 +115,8 @@ def find_disruptions(
                     kind = DisruptionKind.DELETION
                 else:
                     kind = DisruptionKind.UNREADY
-                target, instance = f"Pod {loss.pod} on {loss.node}", loss.uid
-            disruption = others.setdefault((kind, target, instance), ObservedDisruption(kind, target, loss.began.since))
+                victim, instance = f"Pod {loss.pod} on {loss.node}", loss.uid
+            disruption = others.setdefault((kind, victim, instance), ObservedDisruption(kind, victim, loss.began.since))
         disruption.losses.append(loss)
     of_nodes = (disruption for disruptions in by_node.values() for disruption in disruptions)
     return sorted([*of_nodes, *others.values()], key=lambda disruption: disruption.start)

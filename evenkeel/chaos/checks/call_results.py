@@ -8,7 +8,7 @@ from collections.abc import Callable, Sequence
 import msgspec
 
 from evenkeel.base.result.measurement import TRAFFIC_KIND
-from evenkeel.base.result.model import Latency, Target, Verdict
+from evenkeel.base.result.model import Latency, RequestResult, Verdict
 from evenkeel.chaos.checks.outage_limit import SPARSE_BURSTS, Comparison, compare
 from evenkeel.chaos.clients.outages import Outage, compute_outage
 from evenkeel.chaos.clients.traffic.outages import MIN_REQUESTS, describe_failures, is_failing, split
@@ -30,7 +30,7 @@ class Period(msgspec.Struct, frozen=True, kw_only=True):
 
 def measure(
     name: str, requests: Sequence[Call], period: Period, until: float, *, limit_s: float | None, timeout_s: float
-) -> Target:
+) -> RequestResult:
     """Return the outage, latency and verdict for the `requests` of one name.
 
     `period` has the times of the disruption. `requests` are ordered by their start, and are complete up to the time
@@ -54,7 +54,7 @@ def measure(
     if limit_s is not None and (doubt := _too_few(baseline, len(during), outage, comparison)):
         verdict, reason = Verdict.UNKNOWN, doubt
     return msgspec.structs.replace(
-        outage.as_target(name, TRAFFIC_KIND, period.format_timestamp),
+        outage.as_request_result(name, TRAFFIC_KIND, period.format_timestamp),
         functional=True,
         budget_s=limit_s,
         verdict=verdict,

@@ -14,7 +14,7 @@ import msgspec
 
 from evenkeel.base.result.dependency_outcomes import Recovery, Response
 from evenkeel.chaos.clients.probes.served import Sent
-from evenkeel.chaos.history.probe_target import LONG_TIMEOUT, Target
+from evenkeel.chaos.history.probe import LONG_TIMEOUT, Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 
 MIN_FAILURES = 3  # fewer, or a smaller share, may have another cause
@@ -32,13 +32,13 @@ PROBE_ADVICE = "add a request that uses the dependency to the profile: `probes: 
 class ProbeSamples(NamedTuple):
     """The conclusive samples of one probe from one prober, in order of schedule."""
 
-    target: Target
+    probe: Probe
     samples: Sequence[Sample]
 
     @property
     def is_functional(self) -> bool:
         """Whether the user has defined the request, and the application has really served it."""
-        return self.target.functional and Sent(self.target, self.samples).is_served
+        return self.probe.functional and Sent(self.probe, self.samples).is_served
 
     def between(self, start: float, end: float) -> list[Sample]:
         """Return the samples that were sent from `start` until before `end`."""
@@ -63,20 +63,20 @@ def response(all_series: Sequence[ProbeSamples], periods: Periods, *, starved: b
     """
     if hang := _hang(all_series, periods):
         return Response.HANGS, hang
-    probes = [series for series in all_series if series.target.kind != LONG_TIMEOUT]
+    probes = [series for series in all_series if series.probe.kind != LONG_TIMEOUT]
     if not probes:
         return Response.UNKNOWN, f"the caller was not probed: {PROBE_ADVICE}"
     if any(not sample.ok for series in all_series for sample in series.between(periods.in_place, periods.ended)):
         return _failure(all_series, periods, starved=starved)
     functional = [series for series in probes if series.is_functional]
     if not functional:
-        sent = ", ".join(sorted({series.target.probe or series.target.request for series in probes}))
+        sent = ", ".join(sorted({series.probe.probe or series.probe.request for series in probes}))
         return Response.UNKNOWN, f"{sent} shows only that the caller is reachable: {PROBE_ADVICE}"
     was_cut_short = periods.released > periods.ended
     if was_cut_short:
         return Response.UNKNOWN, "the fault ended early"
-    for name in dict.fromkeys(series.target.name for series in functional):
-        if not any(_is_covered(series, periods) for series in functional if series.target.name == name):
+    for name in dict.fromkeys(series.probe.name for series in functional):
+        if not any(_is_covered(series, periods) for series in functional if series.probe.name == name):
             return Response.UNKNOWN, f"too few requests of the probe {name} have a result"
     return _latency(functional, periods)
 
@@ -88,32 +88,32 @@ def recovery(all_series: Sequence[ProbeSamples], rolled_back: float, *, waited: 
     given all the time that it is allowed (`waited`). It is `YES` if there is a functional probe, and every probe
     succeeded throughout its last `RECOVERED_FOR_S` seconds. Otherwise it is `UNKNOWN`.
     """
-    probes = [series for series in all_series if series.target.kind != LONG_TIMEOUT and series.samples]
+    probes = [series for series in all_series if series.probe.kind != LONG_TIMEOUT and series.samples]
     if waited:
         for series in probes:
             last = series.samples[-1].start
             latest = series.between(max(rolled_back, last - STILL_FAILING_S), float("inf"))
             if (failed := sum(not sample.ok for sample in latest)) >= MIN_FAILURES:
-                counts = f"{failed} of the last {len(latest)} requests {series.target.request}"
+                counts = f"{failed} of the last {len(latest)} requests {series.probe.request}"
                 return Recovery.NO, f"{counts} still failed {last - rolled_back:.0f} s after the rollback"
     if not any(series.is_functional for series in probes):
         return Recovery.UNKNOWN, "no real request was sent to it"
     for series in probes:
         start = series.samples[-1].start - RECOVERED_FOR_S
         if start < rolled_back or not all(sample.ok for sample in series.between(start, float("inf"))):
-            return Recovery.UNKNOWN, f"{series.target.request} was not seen to succeed steadily after the rollback"
+            return Recovery.UNKNOWN, f"{series.probe.request} was not seen to succeed steadily after the rollback"
     return Recovery.YES, ""
 
 
 def _hang(all_series: Sequence[ProbeSamples], periods: Periods) -> str:
     """Return the evidence that requests got no response within the long timeout, or an empty string."""
     for series in all_series:
-        if series.target.kind != LONG_TIMEOUT:
+        if series.probe.kind != LONG_TIMEOUT:
             continue
-        request = series.target.request
+        request = series.probe.request
         samples = series.between(periods.injected, periods.ended)
         if any(sample.outcome is ProbeOutcome.TIMEOUT for sample in samples):
-            return f"{request} got no response within {series.target.timeout_s:g} s"
+            return f"{request} got no response within {series.probe.timeout_s:g} s"
         # A hang may begin late, as when a cache expires, so that the fault ends before the long timeout does. A request
         # that was still waiting then counts as hanging if it had waited clearly longer than any that was answered.
         release = min(periods.released, periods.ended)
@@ -132,19 +132,19 @@ def _failure(all_series: Sequence[ProbeSamples], periods: Periods, *, starved: b
     The result is unknown if there are too few failures, if a starved machine may explain them, or if requests timed out
     and were not observed for long enough to rule out a hang.
     """
-    windows = [(series.target, series.between(periods.in_place, periods.ended)) for series in all_series]
-    counted = [(target, sent, [sample for sample in sent if not sample.ok]) for target, sent in windows if sent]
+    windows = [(series.probe, series.between(periods.in_place, periods.ended)) for series in all_series]
+    counted = [(probe, sent, [sample for sample in sent if not sample.ok]) for probe, sent in windows if sent]
 
-    def severity(entry: tuple[Target, list[Sample], list[Sample]]) -> tuple[bool, float]:
+    def severity(entry: tuple[Probe, list[Sample], list[Sample]]) -> tuple[bool, float]:
         _, all_samples, failed_samples = entry
         return len(failed_samples) >= MIN_FAILURES, len(failed_samples) / len(all_samples)
 
-    target, sent, failed = max(counted, key=severity)
+    probe, sent, failed = max(counted, key=severity)
     typical_failure = max(failed, key=lambda sample: sum(other.outcome is sample.outcome for other in failed))
     reason = typical_failure.error
     if typical_failure.outcome is ProbeOutcome.TIMEOUT:
-        reason = f"later than the probe's timeout of {target.timeout_s:g} s"
-    evidence = f"{len(failed)} of {len(sent)} requests {target.request} failed ({reason})"
+        reason = f"later than the probe's timeout of {probe.timeout_s:g} s"
+    evidence = f"{len(failed)} of {len(sent)} requests {probe.request} failed ({reason})"
     if len(failed) < max(MIN_FAILURES, MIN_FAILED_SHARE * len(sent)):
         return Response.UNKNOWN, f"{evidence}: too few to blame on the fault"
     all_failures = [sample for _, _, samples in counted for sample in samples]
@@ -152,7 +152,7 @@ def _failure(all_series: Sequence[ProbeSamples], periods: Periods, *, starved: b
     other_failures = len(all_failures) - timeouts
     if starved and other_failures < MIN_FAILURES:
         return Response.UNKNOWN, f"{evidence}, which the starved machine may explain"
-    long_probes = [series for series in all_series if series.target.kind == LONG_TIMEOUT]
+    long_probes = [series for series in all_series if series.probe.kind == LONG_TIMEOUT]
     hang_excluded = periods.released <= periods.ended and any(_is_covered(series, periods) for series in long_probes)
     if timeouts and not hang_excluded:
         return Response.UNKNOWN, f"{evidence}, and it was not observed for long enough to tell whether it hangs"
@@ -161,7 +161,7 @@ def _failure(all_series: Sequence[ProbeSamples], periods: Periods, *, starved: b
 
 def _is_covered(series: ProbeSamples, periods: Periods) -> bool:
     """Return whether enough of the probe's scheduled requests during the fault have a result."""
-    due = (periods.ended - periods.in_place) / series.target.interval_s
+    due = (periods.ended - periods.in_place) / series.probe.interval_s
     return len(series.between(periods.in_place, periods.ended)) >= max(1, MIN_COVERAGE * due)
 
 
@@ -174,6 +174,6 @@ def _latency(functional: Sequence[ProbeSamples], periods: Periods) -> tuple[Resp
             continue
         if median(during) >= max(MIN_SLOWDOWN * median(before), median(before) + MIN_ADDED_LATENCY_S):
             times = f"{1000 * median(during):.0f} ms instead of {1000 * median(before):.0f} ms"
-            return Response.DEGRADES, f"{series.target.request} succeeded, in a median of {times}"
+            return Response.DEGRADES, f"{series.probe.request} succeeded, in a median of {times}"
     count = sum(len(series.between(periods.in_place, periods.ended)) for series in functional)
     return Response.UNAFFECTED, f"all {count} requests succeeded"

@@ -20,9 +20,9 @@ from evenkeel.chaos.context.edges import EdgeObservation, ResolvedEdge
 from evenkeel.chaos.faults.network.edge_filters import evidence_name
 from evenkeel.chaos.history.history import History
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.history.probe_target import LONG_TIMEOUT
+from evenkeel.chaos.history.probe import LONG_TIMEOUT
 from evenkeel.chaos.history.sample import ProbeRecording, conclusive
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, RequestResult, Result
 
 CHECK_NAME = "dependency"
 NOT_HIT = (
@@ -57,7 +57,9 @@ def add_outcomes(history: History, policy: Profile, result: Result) -> None:
     ]
     hit_edges = [edge for edge, observation in zip(edges, observations, strict=True) if observation.hit_packets]
     failing_locust_requests = [
-        target for target in outages.disturbed(result) if not matches_any_glob(target.name, policy.traffic.observe_only)
+        request
+        for request in outages.disturbed(result)
+        if not matches_any_glob(request.name, policy.traffic.observe_only)
     ]
     for edge, observation in zip(edges, observations, strict=True):
         outcome = _outcome(history, edge, observation, _series(recordings, edge), starved=bool(result.starvation))
@@ -88,13 +90,15 @@ def describe(outcome: DependencyOutcome) -> str:
     return f"{outcome.caller} -> {outcome.dependency}: {behavior}: {outcome.evidence}{remedy}"
 
 
-def _contradicted(outcome: DependencyOutcome, disturbed: Sequence[Target], *, is_only_cause: bool) -> DependencyOutcome:
+def _contradicted(
+    outcome: DependencyOutcome, disturbed: Sequence[RequestResult], *, is_only_cause: bool
+) -> DependencyOutcome:
     """Revise the outcome of an edge whose probes succeeded while the `disturbed` Locust requests failed.
 
     The caller counts as failing if nothing else can explain the failures (`is_only_cause`), they began only with the
     fault, and there are enough of them. Otherwise its response is unknown.
     """
-    worst = max(disturbed, key=lambda target: target.failed)
+    worst = max(disturbed, key=lambda request: request.failed)
     evidence = f"{worst.failed} of {worst.requests} requests {worst.name} of the locustfile failed, but no probe did"
     # The timeline also covers the time before the fault, whereas `failed` counts only the failures since then.
     failed_before = sum(bucket.failed for bucket in worst.timeline) > worst.failed
@@ -105,18 +109,18 @@ def _contradicted(outcome: DependencyOutcome, disturbed: Sequence[Target], *, is
     return replace(outcome, response=Response.UNKNOWN, evidence=f"{evidence}, and it may have another cause")
 
 
-def _fails_last(target: Target) -> bool:
-    """Return whether requests still failed in the last bucket of the target's timeline."""
-    return any(bucket.failed for bucket in target.timeline[-1:])
+def _fails_last(request: RequestResult) -> bool:
+    """Return whether requests still failed in the last bucket of the request's timeline."""
+    return any(bucket.failed for bucket in request.timeline[-1:])
 
 
 def _series(recordings: Sequence[ProbeRecording], edge: ResolvedEdge) -> list[ProbeSamples]:
     """Return the samples of each probe that calls the edge's caller, with one series for each prober."""
     return [
-        ProbeSamples(target, conclusive(recording.samples[target.name]))
+        ProbeSamples(probe, conclusive(recording.samples[probe.name]))
         for recording in recordings
-        for target in recording.targets
-        if target.application == str(edge.caller) and target.kind in ("app", LONG_TIMEOUT)
+        for probe in recording.probes
+        if probe.application == str(edge.caller) and probe.kind in ("app", LONG_TIMEOUT)
     ]
 
 
@@ -136,7 +140,7 @@ def _outcome(
         response=Response.UNKNOWN,
         recovers=Recovery.UNKNOWN,
         evidence=f"{NOT_HIT}; {caller_behavior.PROBE_ADVICE}" if ran_to_end else ENDED_EARLY,
-        probes=sorted({probe_series.target.request for probe_series in series}),
+        probes=sorted({probe_series.probe.request for probe_series in series}),
         workload_digest=edge.workload_digest,
         restarted=observation.restarted and bool(observation.hit_packets),
     )
@@ -151,7 +155,7 @@ def _outcome(
     )
     response, evidence = caller_behavior.response(series, periods, starved=starved)
     unsent_probes = {probe.name for probe in history.probes.required if probe.application == outcome.caller}
-    unsent_probes -= {probe_series.target.name for probe_series in series}
+    unsent_probes -= {probe_series.probe.name for probe_series in series}
     if history.record.problems:
         doubt = history.record.problems[0]
     else:

@@ -8,7 +8,7 @@ from evenkeel.audit.expect import Expect
 from evenkeel.base.result.probe_summary import describe_probes
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.chaos.checks import audits, coupled_restarts
-from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Target, Verdict, explain
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, RequestResult, Result, Verdict, explain
 
 RUN_WIDE_CHECKS = (audits.CHECK_NAME, coupled_restarts.CHECK_NAME)
 """The checks that separate controls evaluate across all experiments."""
@@ -33,10 +33,10 @@ def evaluate(result: Result, expect: Expect) -> None:
         return
     if sentences := describe_probes(result):
         expect.note(sentences)
-    for target in result.targets:
-        if target.budget_s is not None:
-            message = f"not measured: {explain(target)}" if target.verdict == UNKNOWN else explain(target)
-            _expect_verdict(outage_subject(result, target), target.verdict, message, expect)
+    for request in result.targets:
+        if request.budget_s is not None:
+            message = f"not measured: {explain(request)}" if request.verdict == UNKNOWN else explain(request)
+            _expect_verdict(outage_subject(result, request), request.verdict, message, expect)
     for check in result.checks:
         if check.name not in RUN_WIDE_CHECKS:
             _evaluate_check(result, check, expect)
@@ -59,9 +59,9 @@ def find_violations(experiments: Sequence[Result], name: str, expect: Expect) ->
     return [check for result, check in failed if not expect.is_accepted(check_subject(result, name))]
 
 
-def outage_subject(result: Result, target: Target) -> str:
-    """Return the object name for a finding about one target of an experiment."""
-    return f"Experiment {result.name}, target {target.name}"
+def outage_subject(result: Result, request: RequestResult) -> str:
+    """Return the object name for a finding about one request of an experiment."""
+    return f"Experiment {result.name}, target {request.name}"
 
 
 def check_subject(result: Result, name: str) -> str:

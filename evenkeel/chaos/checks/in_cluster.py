@@ -1,7 +1,7 @@
 """Combines the samples of the probe pods into one result for each route to an application.
 
-A *client* is one probe pod, and a *target* is the result of one request that it repeats. A result is *cut short* if its
-outage was not seen to end by itself.
+A *client* is one probe pod, and a *request* is the result of one request that it repeats. A result is *cut short* if
+its outage was not seen to end by itself.
 """
 
 from __future__ import annotations
@@ -15,30 +15,30 @@ from evenkeel.chaos.checks import probe_results
 from evenkeel.chaos.faults.fault_checks import OfProbes
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.history.history import History, Probes
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, RequestResult
 
 CHECK_NAME = "clients-inside"
 _RANKING = (UNKNOWN, PASS, FAIL)  # among the results of several clients, the last of these wins
 
 
-def targets(history: History, policy: Profile) -> list[Target]:
-    """Return the worst result for each target among all clients.
+def request_results(history: History, policy: Profile) -> list[RequestResult]:
+    """Return the worst result for each request among all clients.
 
     Clients on a node that the fault affected are ignored: their own isolation is not an outage of the service.
     """
-    by_name: dict[str, list[Target]] = {}
+    by_name: dict[str, list[RequestResult]] = {}
     for client in history.probes.pods:
         if client.was_hit:
             continue
-        for target in probe_results.targets(history, policy, client.recording):
-            by_name.setdefault(target.name, []).append(mark_incomplete(target, client.node, client.log_problem))
+        for request in probe_results.request_results(history, policy, client.recording):
+            by_name.setdefault(request.name, []).append(mark_incomplete(request, client.node, client.log_problem))
     return [worst_result(results) for results in by_name.values()]
 
 
 def checks(history: History, policy: Profile, of_probes: OfProbes) -> list[Check]:
     """Evaluate a fault's check on the probes of each client, and return the worst result for each check's name.
 
-    As in `targets`, clients on an affected node are ignored, and a client that could not measure ranks last.
+    As in `request_results`, clients on an affected node are ignored, and a client that could not measure ranks last.
     """
     by_name: dict[str, list[Check]] = {}
     for client in history.probes.pods:
@@ -50,23 +50,23 @@ def checks(history: History, policy: Profile, of_probes: OfProbes) -> list[Check
     return [max(results, key=lambda check: _RANKING.index(check.verdict)) for results in by_name.values()]
 
 
-def mark_incomplete(target: Target, node: str, problem: str) -> Target:
-    """Return `target` as unknown if the client's log has a `problem`, which may hide an outage. A failure is kept."""
-    if not problem or target.verdict == FAIL:
-        return target
+def mark_incomplete(request: RequestResult, node: str, problem: str) -> RequestResult:
+    """Return `request` as unknown if the client's log has a `problem`, which may hide an outage. A failure is kept."""
+    if not problem or request.verdict == FAIL:
+        return request
     reason = f"the client on {node} did not see everything: {problem}"
-    return msgspec.structs.replace(target, verdict=UNKNOWN, reason=reason)
+    return msgspec.structs.replace(request, verdict=UNKNOWN, reason=reason)
 
 
-def worst_result(results: Sequence[Target]) -> Target:
-    """Return the worst of several results for one target: a failure before a pass, then the longest outage.
+def worst_result(results: Sequence[RequestResult]) -> RequestResult:
+    """Return the worst of several results for one request: a failure before a pass, then the longest outage.
 
     An `unknown` result ranks last, because another probe pod may have measured what one pod could not. But a result
     that was cut short outranks every pass.
     """
-    alarming = [target for target in results if target.verdict == FAIL or target.cut_short]
+    alarming = [request for request in results if request.verdict == FAIL or request.cut_short]
     return max(
-        alarming or results, key=lambda target: (_RANKING.index(target.verdict), target.affected_s, target.failed)
+        alarming or results, key=lambda request: (_RANKING.index(request.verdict), request.affected_s, request.failed)
     )
 
 
@@ -74,8 +74,8 @@ def coverage_checks(probes: Probes) -> list[Check]:
     """Return a list with one informational check on the probe pods, or an empty list if there is nothing to say.
 
     The message has each pod's node, log status and clock error. The check passes if nothing was left unprobed, and at
-    least one pod has a complete log and was not hit by the fault. It does not affect the verdict, because a target that
-    was not measured is already `unknown`.
+    least one pod has a complete log and was not hit by the fault. It does not affect the verdict, because a request
+    that was not measured is already `unknown`.
     """
     if not probes.pods and not probes.unprobed_reasons:
         return []

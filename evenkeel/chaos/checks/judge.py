@@ -39,20 +39,20 @@ from evenkeel.chaos.history.observer import LEASES
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.record import Assertions, ExperimentRecord
 from evenkeel.chaos.history.recovery_step import RecoveryStep
-from evenkeel.chaos.result import NOT_APPLICABLE, Check, Result, Target, parse_timestamp
+from evenkeel.chaos.result import NOT_APPLICABLE, Check, RequestResult, Result, parse_timestamp
 
 
-def judge(history: History, policy: Profile, others: Sequence[Target] = ()) -> Conclusion:
+def judge(history: History, policy: Profile, others: Sequence[RequestResult] = ()) -> Conclusion:
     """Judge the recorded `history` of one fault by `policy`, and return the conclusion.
 
-    The conclusion has two parts. The *result* has the measurements that reports show. Among them is one `Target` for
-    each repeated request, with its failures and outages. The *record* has the facts from which `verdict.decide` later
-    derives the verdict.
+    The conclusion has two parts. The *result* has the measurements that reports show. Among them is one `RequestResult`
+    for each repeated request, with its failures and outages. The *record* has the facts from which `verdict.decide`
+    later derives the verdict.
 
     If Evenkeel's own probes ran during the fault, their outages are compared with the policy's limits and go into the
     record. Otherwise no outage limit applies.
 
-    Two more kinds of targets are shown in the result, but are never compared with a limit here: the calls of a pytest
+    Two more kinds of requests are shown in the result, but are never compared with a limit here: the calls of a pytest
     test, which the test's assertions judge, and `others`, which `evenkeel prove` has measured and judges itself.
     """
     shown_only = [*others, *_calls_of_test(history)]
@@ -69,8 +69,8 @@ def judge(history: History, policy: Profile, others: Sequence[Target] = ()) -> C
     )
     result.services = [*result.services, *_services(history, policy)]
 
-    total_calls = sum(target.requests for target in result.targets)
-    failed_calls = sum(target.failed for target in result.targets)
+    total_calls = sum(request.requests for request in result.targets)
+    failed_calls = sum(request.failed for request in result.targets)
     test_outcome = history.test  # None unless a pytest test has used the fault
     return Conclusion(result, record).with_facts(
         problems=(*record.problems, *_unrecorded(history, policy)),
@@ -96,7 +96,7 @@ def _record_with_measurements(history: History, result: Result) -> ExperimentRec
         hit_unprobed=history.hits_application and bool(result.unprobed),
         unmeasured=_unmeasured(history, result) if history.limits.must_survive else (),
         starvation=result.starvation,
-        targets=tuple(result.targets),
+        request_results=tuple(result.targets),
         dependencies=tuple(result.dependencies),
     )
 
@@ -109,7 +109,7 @@ def _services(history: History, policy: Profile) -> list[ServiceResult]:
     ]
 
 
-def _without_limits(history: History, policy: Profile, shown: Sequence[Target]) -> Result:
+def _without_limits(history: History, policy: Profile, shown: Sequence[RequestResult]) -> Result:
     """Return the result of a fault that Evenkeel's own probes did not measure, to which no outage limit applies."""
     corroboration, checks = corroborate(history.metrics, policy.corroboration.errors, shown)
     if history.objectives:
@@ -126,7 +126,7 @@ def _without_limits(history: History, policy: Profile, shown: Sequence[Target]) 
     )
 
 
-def _calls_of_test(history: History) -> Iterator[Target]:
+def _calls_of_test(history: History) -> Iterator[RequestResult]:
     """Yield a result without a limit for each named call of the test's clients. Error messages are removed."""
     injected, timestamp = history.times.injected, history.clock.format_timestamp
     for client in (saved.history for saved in history.clients):
@@ -143,13 +143,15 @@ def _measure(history: History, policy: Profile) -> Result:
     of leaders. If other work took the machine's CPUs, the missed time limits that this explains become unknown.
     """
     cluster, injected = history.cluster, history.times.injected
-    locust_targets, locust_checks = _locust(history, policy)
-    targets = [early_eviction.allow_for(history, target) for target in (*_probes(history, policy), *locust_targets)]
-    probed_apps = {target.application for target in targets if target.requests}
-    corroboration, prometheus_checks = corroborate(history.metrics, policy.corroboration.errors, targets)
+    locust_results, locust_checks = _locust(history, policy)
+    request_results = [
+        early_eviction.allow_for(history, request) for request in (*_probes(history, policy), *locust_results)
+    ]
+    probed_apps = {request.application for request in request_results if request.requests}
+    corroboration, prometheus_checks = corroborate(history.metrics, policy.corroboration.errors, request_results)
     result = replace(
         history.experiment,
-        targets=targets,
+        targets=request_results,
         unprobed=[str(app) for app in history.applications if str(app) not in probed_apps],
         checks=[
             *_writes(history),
@@ -162,7 +164,9 @@ def _measure(history: History, policy: Profile) -> Result:
             *objectives.checks(policy.objectives, history.objectives),
             *prometheus_checks,
         ],
-        phases=recoveries.phases([*cluster.steps, *_ends_of_outages(history, targets)], injected, history.clock),
+        phases=recoveries.phases(
+            [*cluster.steps, *_ends_of_outages(history, request_results)], injected, history.clock
+        ),
         corroboration=corroboration,
         leaders=[
             *leaders.from_leases(cluster.elections, injected, history.clock.to_unix_time),
@@ -176,13 +180,16 @@ def _measure(history: History, policy: Profile) -> Result:
     return result
 
 
-def _probes(history: History, policy: Profile) -> list[Target]:
+def _probes(history: History, policy: Profile) -> list[RequestResult]:
     if history.probes.outside is None:
         return []
-    return [*probe_results.targets(history, policy, history.probes.outside), *in_cluster.targets(history, policy)]
+    return [
+        *probe_results.request_results(history, policy, history.probes.outside),
+        *in_cluster.request_results(history, policy),
+    ]
 
 
-def _locust(history: History, policy: Profile) -> tuple[list[Target], list[Check]]:
+def _locust(history: History, policy: Profile) -> tuple[list[RequestResult], list[Check]]:
     """Return the results of the locustfile's requests and the check on Locust itself. Both are empty without Locust."""
     if history.locust is None:
         return [], []
@@ -193,10 +200,10 @@ def _locust(history: History, policy: Profile) -> tuple[list[Target], list[Check
         format_timestamp=history.clock.format_timestamp,
     )
     limit = history.limits.of_traffic(policy, history.applications[0])
-    targets, check = locust_requests.evaluate(
+    request_results, check = locust_requests.evaluate(
         history.locust, period, limit.seconds, policy.traffic.observe_only, is_lossless=limit.is_lossless
     )
-    return targets, [check]
+    return request_results, [check]
 
 
 def _writes(history: History) -> Iterator[Check]:
@@ -232,28 +239,28 @@ def _fault_checks(history: History, policy: Profile) -> Iterator[Check]:
                 yield from in_cluster.checks(history, policy, check)
 
 
-def _ends_of_outages(history: History, targets: Sequence[Target]) -> Iterator[RecoveryStep]:
-    """Yield a recovery step for the end of each target's longest outage.
+def _ends_of_outages(history: History, request_results: Sequence[RequestResult]) -> Iterator[RecoveryStep]:
+    """Yield a recovery step for the end of each request's longest outage.
 
     An outage is skipped if it was not seen to end by itself (`cut_short`), or if its end coincides with that of a gap
     in the probes during a run that lost its access to the cluster.
     """
-    for target in targets:
-        if target.cut_short or not target.outage_windows:
+    for request in request_results:
+        if request.cut_short or not request.outage_windows:
             continue
-        longest = max(target.outage_windows, key=lambda window: window.duration_s)
+        longest = max(request.outage_windows, key=lambda window: window.duration_s)
         # A partial outage spans several windows, so the last window is taken as its end.
-        end = (target.outage_windows[-1] if target.partial_outage_s else longest).end
-        if history.record.lost_access and any(gap.end == end for gap in target.probe_gaps):
+        end = (request.outage_windows[-1] if request.partial_outage_s else longest).end
+        if history.record.lost_access and any(gap.end == end for gap in request.probe_gaps):
             continue  # nobody saw when, or whether, it recovered
         at = parse_timestamp(end) - history.clock.offset_s
-        yield RecoveryStep("recovered", at, "answers-again", f"{target.name} responds again", component=target.name)
+        yield RecoveryStep("recovered", at, "answers-again", f"{request.name} responds again", component=request.name)
 
 
 def _unsent_probes(history: History, result: Result) -> Iterator[str]:
     """Yield a problem if required probes have no result, because the fault hit the node of every probe pod."""
-    measured = {target.name for target in result.targets}
-    missing = [target.name for target in history.probes.required if target.name not in measured]
+    measured = {request.name for request in result.targets}
+    missing = [probe.name for probe in history.probes.required if probe.name not in measured]
     if missing and history.probes.outside is not None:
         yield f"{', '.join(missing)}: not measured, because the fault hit the node of every client"
 
@@ -287,6 +294,6 @@ def _unmeasured(history: History, result: Result) -> tuple[str, ...]:
 
     The locustfile's requests count for the experiment's first application.
     """
-    limited = [target for target in result.targets if target.requests and target.budget_s is not None]
-    reached = {result.application if target.kind == TRAFFIC_KIND else target.application for target in limited}
+    limited = [request for request in result.targets if request.requests and request.budget_s is not None]
+    reached = {result.application if request.kind == TRAFFIC_KIND else request.application for request in limited}
     return tuple(str(app) for app in history.applications if str(app) not in reached)

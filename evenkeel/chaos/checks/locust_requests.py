@@ -15,7 +15,7 @@ from evenkeel.chaos.clients.traffic.user_traffic import CPU_HINT, OTHER_NAMES, T
 from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call
 from evenkeel.chaos.history.locust_recording import MAX_SATURATED_TIME_FRACTION, LocustRun, Status, saturated_fraction
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, RequestResult
 from evenkeel.model.impact.outage_limit import OutageLimit
 
 CHECK_NAME = "locustfile"
@@ -28,7 +28,7 @@ def evaluate(
     observe_only: Sequence[str] = (),
     *,
     is_lossless: bool = False,
-) -> tuple[list[Target], Check]:
+) -> tuple[list[RequestResult], Check]:
     """Return the result for each request name, and the check on Locust. Those in `observe_only` have no limit.
 
     If Locust may have missed failures, each pass becomes unknown. If Locust was overloaded, each failure does too.
@@ -42,7 +42,7 @@ def evaluate(
     limits = {
         name: limit.after_failures(sum(not call.ok for call in calls)).seconds for name, calls in evaluated.items()
     }
-    targets = [
+    request_results = [
         call_results.measure(name, calls, period, until, limit_s=limits.get(name), timeout_s=locust.timeout_s)
         for name, calls in named.items()
     ]
@@ -52,17 +52,17 @@ def evaluate(
     if (saturated := saturated_fraction(statuses)) > MAX_SATURATED_TIME_FRACTION:
         problems.append(f"Locust itself was the bottleneck {saturated:.0%} of the time: {CPU_HINT}")
         doubted_verdicts = {PASS, FAIL}  # an overloaded Locust may have caused the timeouts itself
-    targets = [
-        replace(target, verdict=UNKNOWN, reason=f"see the check {CHECK_NAME}")
-        if target.verdict in doubted_verdicts
-        else target
-        for target in targets
+    request_results = [
+        replace(request, verdict=UNKNOWN, reason=f"see the check {CHECK_NAME}")
+        if request.verdict in doubted_verdicts
+        else request
+        for request in request_results
     ]
     hosts = join_truncated(recording.hosts or ["no host"])
     summary = f"{locust.file}: {locust.users} users sent {sum(map(len, named.values()))} requests to {hosts}"
-    if unmeasured := recording.unmeasured(locust.timeout_s):  # the targets count that time as having no success
+    if unmeasured := recording.unmeasured(locust.timeout_s):  # the requests count that time as having no success
         summary += f"; {path_gaps.describe(unmeasured)}"
-    return targets, Check(
+    return request_results, Check(
         name=CHECK_NAME, verdict=UNKNOWN if problems else PASS, message="; ".join([summary, *problems])
     )
 

@@ -64,30 +64,30 @@ def exceeded(
 ) -> str:
     """Describe an outage that has lasted longer than `limit_s` seconds, or return an empty string if there is none.
 
-    `since` and `now` are readings of the monotonic clock. Targets whose kind is in `ignored` do not count.
+    `since` and `now` are readings of the monotonic clock. Probes whose kind is in `ignored` do not count.
 
     Raises:
-        NoProbesError: No client has reported on a target for so long that its outage may be over the limit.
+        NoProbesError: No client has reported on a probe for so long that its outage may be over the limit.
     """
-    has_recent_result: dict[str, bool] = {}  # by target; one client with a recent result is enough
+    has_recent_result: dict[str, bool] = {}  # by probe; one client with a recent result is enough
     for recording in recordings:
-        for target in recording.targets:
-            if target.kind in ignored:
+        for probe in recording.probes:
+            if probe.kind in ignored:
                 continue
             samples = [
                 sample
-                for sample in recording.samples[target.name]
+                for sample in recording.samples[probe.name]
                 if sample.scheduled >= since and sample.outcome.conclusive
             ]
-            measured = compute_outage(samples, target.interval_s)
-            if description := describe(target.name, measured, limit_s):
+            measured = compute_outage(samples, probe.interval_s)
+            if description := describe(probe.name, measured, limit_s):
                 return description
             latest = samples[-1].scheduled if samples else since
             ongoing_s = sum(window.duration for window in measured.windows if window.end > latest)
             # A silence is tolerated until, together with the ongoing outage, it could hide an outage over the limit.
-            allowed_silence_s = max(MIN_PROBE_RESULT_WAIT_S + target.timeout_s, limit_s - ongoing_s)
+            allowed_silence_s = max(MIN_PROBE_RESULT_WAIT_S + probe.timeout_s, limit_s - ongoing_s)
             is_recent = now - latest <= allowed_silence_s
-            has_recent_result[target.name] = has_recent_result.get(target.name, False) or is_recent
+            has_recent_result[probe.name] = has_recent_result.get(probe.name, False) or is_recent
     if silent := [name for name, reported in has_recent_result.items() if not reported]:
         raise NoProbesError(
             f"can't tell whether there is an outage: there are no current probe results for {', '.join(silent)}"

@@ -1,4 +1,4 @@
-"""Computes each target's outages and latencies from the prober's samples."""
+"""Computes each request's outages and latencies from the prober's samples."""
 
 from __future__ import annotations
 
@@ -21,24 +21,23 @@ from evenkeel.chaos.clients.outages import (
     possible_outages,
 )
 from evenkeel.chaos.clients.probes.served import Sent
-from evenkeel.chaos.history import probe_target
 from evenkeel.chaos.history.history import History
 from evenkeel.chaos.history.latency import latency_quantiles, timeline
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.history.probe_target import LONG_TIMEOUT, REFERENCE
+from evenkeel.chaos.history.probe import LONG_TIMEOUT, REFERENCE, Probe
 from evenkeel.chaos.history.sample import RATE_ADVICE, ProbeRecording, Sample, conclusive
-from evenkeel.chaos.result import FAIL, UNKNOWN, Latency, Target
+from evenkeel.chaos.result import FAIL, UNKNOWN, Latency, RequestResult
 from evenkeel.model.impact.outage_limit import OutageLimit
 
 # When only a share of the requests fails, the last failure precedes the rollback by a moment.
 ONGOING_OUTAGE_TOLERANCE_S = 1.0
 
 
-def targets(history: History, policy: Profile, recording: ProbeRecording) -> list[Target]:
-    """Return the result for each target, from the start of the baseline until the prober was stopped.
+def request_results(history: History, policy: Profile, recording: ProbeRecording) -> list[RequestResult]:
+    """Return the result for each request, from the start of the baseline until the prober was stopped.
 
-    A target is one request that the prober repeats. No fault affects the *reference* target, so its failure means that
-    the measuring machine had a problem. The failures of other targets at that time do not count.
+    A request is one request that the prober repeats. No fault affects the *reference* request, so its failure means
+    that the measuring machine had a problem. The failures of other requests at that time do not count.
     """
     since, until = history.probes.since, history.probes.until
     samples = {
@@ -47,10 +46,10 @@ def targets(history: History, policy: Profile, recording: ProbeRecording) -> lis
     prober_stalls = find_stalls(samples.values())
 
     def during_outages_of(*kinds: str) -> list[Interval]:
-        """Return the periods in which a target of one of these kinds may have been unavailable."""
+        """Return the periods in which a request of one of these kinds may have been unavailable."""
         return [
             interval
-            for other in recording.targets
+            for other in recording.probes
             if other.kind in kinds
             for interval in possible_outages(
                 samples[other.name],
@@ -60,44 +59,44 @@ def targets(history: History, policy: Profile, recording: ProbeRecording) -> lis
 
     reference = during_outages_of(REFERENCE)
     results = []
-    for target in recording.targets:
-        if target.kind == LONG_TIMEOUT:
-            continue  # it repeats another target with a longer timeout, and that target reports the outage
-        excluded = [] if target.kind == REFERENCE else reference
-        if target.service_proxy:  # while the API is out, nothing is known of the service behind it
+    for probe in recording.probes:
+        if probe.kind == LONG_TIMEOUT:
+            continue  # it repeats another request with a longer timeout, and that request reports the outage
+        excluded = [] if probe.kind == REFERENCE else reference
+        if probe.service_proxy:  # while the API is out, nothing is known of the service behind it
             excluded = [*excluded, *during_outages_of("api-read", "api-write")]
         measured = compute_outage(
-            samples[target.name],
-            target.interval_s,
+            samples[probe.name],
+            probe.interval_s,
             prober_stalls=prober_stalls,
             reference=excluded,
             since=since,
             until=until,
         )
-        results.append(_target(history, policy, target, samples[target.name], measured))
+        results.append(_request_result(history, policy, probe, samples[probe.name], measured))
     return results
 
 
-def _target(
-    history: History, policy: Profile, target: probe_target.Target, samples: Sequence[Sample], measured: Outage
-) -> Target:
+def _request_result(
+    history: History, policy: Profile, probe: Probe, samples: Sequence[Sample], measured: Outage
+) -> RequestResult:
     """Return the result for one probe: its outage judged against its limit, its latencies and its timeline."""
     limits, times = history.limits, history.times
     # If the policy limits the share of failed requests for this fault, a separate check judges scattered failures, and
     # they do not also count as a partial outage. That does not apply if a test has set its own outage limit.
-    is_overridden = limits.max_outage_s is not None and target.application in limits.services
+    is_overridden = limits.max_outage_s is not None and probe.application in limits.services
     is_share_limited = not is_overridden and "failed-percent" in policy.budgets.get(limits.fault, {})
     evaluated = evaluate_outage(
-        target,
+        probe,
         replace(measured, has_partial=not is_share_limited),
-        limits.of_probe(policy, target),
+        limits.of_probe(policy, probe),
         history.clock.format_timestamp,
-        stops=target.kind in limits.stopped,
-        cut_short=_cut_short(history, target, samples, measured, is_share_limited=is_share_limited),
+        stops=probe.kind in limits.stopped,
+        cut_short=_cut_short(history, probe, samples, measured, is_share_limited=is_share_limited),
     )
     return replace(
         evaluated,
-        functional=Sent(target, samples).is_served,
+        functional=Sent(probe, samples).is_served,
         latency=Latency(
             before=latency_quantiles(sample for sample in samples if sample.scheduled < times.injected),
             during=latency_quantiles(
@@ -110,14 +109,14 @@ def _target(
 
 
 def evaluate_outage(
-    target: probe_target.Target,
+    probe: Probe,
     measured: Outage,
     limit: OutageLimit,
     timestamp: Callable[[float], str],
     *,
     stops: bool,
     cut_short: bool,
-) -> Target:
+) -> RequestResult:
     """Return the result of one probe without its latency and timeline.
 
     `stops` says that the fault is meant to stop what the probe calls. A long gap in which the prober was denied access
@@ -140,16 +139,16 @@ def evaluate_outage(
         verdict = UNKNOWN
         reason = f"not measured: {denied[0].reason} for {denied[0].length:.1f} s"
     throttled_s = sum(hole.length for hole in measured.holes if hole.reason == THROTTLED_REASON)
-    if throttled_s and verdict != FAIL and not target.kind.startswith("api-"):
+    if throttled_s and verdict != FAIL and not probe.kind.startswith("api-"):
         verdict = UNKNOWN
         reason = f"not measured: {THROTTLED_REASON} for {throttled_s:.1f} s; {RATE_ADVICE}"
     return replace(
-        measured.as_target(target.name, target.kind, timestamp),
-        application=target.application,
-        service=target.service,
-        probe=target.probe or target.request,
-        functional=target.functional and target.good_status[1] < HTTPStatus.MULTIPLE_CHOICES,  # without the samples
-        by_default=not target.functional,
+        measured.as_request_result(probe.name, probe.kind, timestamp),
+        application=probe.application,
+        service=probe.service,
+        probe=probe.probe or probe.request,
+        functional=probe.functional and probe.good_status[1] < HTTPStatus.MULTIPLE_CHOICES,  # without the samples
+        by_default=not probe.functional,
         budget_s=limit_s,
         verdict=verdict,
         reason=reason,
@@ -159,7 +158,7 @@ def evaluate_outage(
 
 def _cut_short(
     history: History,
-    target: probe_target.Target,
+    probe: Probe,
     samples: Sequence[Sample],
     measured: Outage,
     *,
@@ -183,7 +182,7 @@ def _cut_short(
     if not history.has_rollback:
         return False
     # Even if the cluster seemed to have recovered, failed probes may have arrived after that was concluded.
-    if is_share_limited or (history.recovered and target.kind not in history.limits.stopped):
+    if is_share_limited or (history.recovered and probe.kind not in history.limits.stopped):
         return any(
             window.start + ONGOING_OUTAGE_TOLERANCE_S <= times.rollback_started < window.end
             for window in measured.windows

@@ -1,4 +1,4 @@
-"""Reduces the samples of one target to its outages, a slice at a time, so that hours of them fit into memory."""
+"""Reduces the samples of one probe to its outages, a slice at a time, so that hours of them fit into memory."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from math import inf
 from typing import TypeVar
 
-from msgspec import Struct
+from msgspec import Struct, field
 from msgspec.structs import replace
 
 from evenkeel.base.result.model import BUCKET_S, Bucket
@@ -23,11 +23,11 @@ from evenkeel.chaos.clients.outages import (
     overlap,
 )
 from evenkeel.chaos.history.latency import timeline
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import Sample, conclusive
 
 IntervalT = TypeVar("IntervalT", bound=Interval)
-SLICE_SAMPLES = 100  # a slice ends after these once the target is healthy
+SLICE_SAMPLES = 100  # a slice ends after these once the probe is healthy
 MAX_SLICE_SAMPLES = 5_000
 MAX_WINDOWS = 5_000  # and as many gaps; the shortest are dropped
 MAX_BUCKETS = 15_000  # about an hour of outages and disruptions
@@ -40,8 +40,8 @@ class OutageSeries(Struct):
     for the slices that have an outage or overlap one of the periods `of_interest`.
     """
 
-    target: Target
-    zero: float  # on the monotonic clock, when the target was healthy
+    probe: Probe = field(name="target")
+    zero: float  # on the monotonic clock, when the probe was healthy
     of_interest: Sequence[Interval] = ()
     requests: int = 0
     windows: list[Window] = []
@@ -63,7 +63,7 @@ class OutageSeries(Struct):
         """Add a sample, and reduce the current slice first if it is full.
 
         Samples arrive in the order in which they finished, so each waits in `_early` until all earlier ones have
-        arrived. Those that were due before the observation began (`zero`) are dropped. A slice ends when the target is
+        arrived. Those that were due before the observation began (`zero`) are dropped. A slice ends when the probe is
         healthy, if possible, so that it does not split an outage.
         """
         self._early[sample.seq] = sample
@@ -76,7 +76,7 @@ class OutageSeries(Struct):
             self._slice.append(next_sample)
 
     def finish(self, until: float) -> None:
-        """Evaluate the remaining samples. The target should have been probed until `until`."""
+        """Evaluate the remaining samples. The probe should have been probed until `until`."""
         self._slice += [sample for _, sample in sorted(self._early.items())]
         self._early.clear()
         latest = conclusive(self._slice)[-SUCCESS_THRESHOLD:]
@@ -89,7 +89,7 @@ class OutageSeries(Struct):
     def _reduce(self, until: float | None) -> None:
         """Turn the current slice into outage windows, gaps and timeline buckets, and start a new slice."""
         samples, self._slice = self._slice, []
-        interval_s = self.target.interval_s
+        interval_s = self.probe.interval_s
         stalls = find_stalls([samples])
         outage = compute_outage(samples, interval_s, prober_stalls=stalls, since=self._since, until=until)
         self.requests += outage.requests
@@ -148,10 +148,10 @@ class OutageSeries(Struct):
     def outage(self, windows: Sequence[Window], period: Interval, requests: int) -> Outage:
         """Return an `Outage` made of `windows`, and of the measurement gaps (holes) that overlap `period`.
 
-        Its upper bound `at_most` is the longest window plus its error bar, or the longest gap, because the target may
+        Its upper bound `at_most` is the longest window plus its error bar, or the longest gap, because the probe may
         have been down throughout a gap.
         """
-        interval_s = self.target.interval_s
+        interval_s = self.probe.interval_s
         holes = [hole for hole in self.holes if hole.start < period.end and period.start < hole.end]
         # Merge the gaps that have too few successes between them to end an outage. The margin that is added for this is
         # subtracted again below.

@@ -14,7 +14,7 @@ import msgspec
 from msgspec.structs import replace
 
 from evenkeel.chaos.history.fault_times import WallClock
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, outage_text, parse_timestamp
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, RequestResult, Result, outage_text, parse_timestamp
 from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, CpuUsage
 
 SHARED_MACHINE_CHECK = "shared-machine"
@@ -82,7 +82,7 @@ def cpu_wait_since(readings: Sequence[CpuUsage | None], moment: float) -> float:
 
 
 def cpu_wait_of_fault(
-    readings: Sequence[CpuUsage | None], injected: float, targets: Sequence[Target], clock: WallClock
+    readings: Sequence[CpuUsage | None], injected: float, request_results: Sequence[RequestResult], clock: WallClock
 ) -> float:
     """Return the higher of two values of `cpu_wait_since`: from the injection, and from the first too long outage.
 
@@ -90,8 +90,8 @@ def cpu_wait_of_fault(
     that overload, although it explains an outage that begins at that time.
     """
     starts = []
-    for target in (target for target in targets if target.verdict == FAIL):
-        too_long = [window for window in target.outage_windows if window.duration_s > (target.budget_s or 0.0)]
+    for request in (request for request in request_results if request.verdict == FAIL):
+        too_long = [window for window in request.outage_windows if window.duration_s > (request.budget_s or 0.0)]
         starts.append(parse_timestamp(too_long[0].start) - clock.offset_s if too_long else injected)
     return max(cpu_wait_since(readings, moment) for moment in (injected, min(starts, default=injected)))
 
@@ -121,36 +121,36 @@ def account_for(result: Result, measured: Contention) -> None:
     )
     if measured.starved:
         result.starvation = f"the machine was starved: {measured}"
-        result.targets = [_target(target, measured) for target in result.targets]
+        result.targets = [_request_result(request, measured) for request in result.targets]
         result.checks = [_check(check, measured) for check in result.checks]
 
 
-def _target(target: Target, measured: Contention) -> Target:
-    """Return the target's result, changed from a failure to unknown if the contention can explain its outage."""
-    if target.verdict != FAIL or target.budget_s is None:
-        return target
-    congested = _is_congested(target)
+def _request_result(request: RequestResult, measured: Contention) -> RequestResult:
+    """Return the request's result, changed from a failure to unknown if the contention can explain its outage."""
+    if request.verdict != FAIL or request.budget_s is None:
+        return request
+    congested = _is_congested(request)
     # An outage that was not seen to end stays a failure, unless slow successes point to a lack of CPU.
-    if target.cut_short and not congested:
-        return target
+    if request.cut_short and not congested:
+        return request
     # Starvation can cause scattered timeouts for any length of time, so then only the longest continuous outage needs
     # an explanation. Otherwise the whole partial outage does (`affected_s`).
-    sporadic = congested or target.partial_share < SPORADIC_TIMEOUT_FRACTION
-    if not measured.explains_delay(target.longest_outage_s if sporadic else target.affected_s, target.budget_s):
-        return target
-    reason = f"out for {outage_text(target)}, limit {target.budget_s:g} s"
-    return replace(target, verdict=UNKNOWN, reason=reason)
+    sporadic = congested or request.partial_share < SPORADIC_TIMEOUT_FRACTION
+    if not measured.explains_delay(request.longest_outage_s if sporadic else request.affected_s, request.budget_s):
+        return request
+    reason = f"out for {outage_text(request)}, limit {request.budget_s:g} s"
+    return replace(request, verdict=UNKNOWN, reason=reason)
 
 
-def _is_congested(target: Target) -> bool:
+def _is_congested(request: RequestResult) -> bool:
     """Return whether the requests that succeeded between the failed ones were slow too.
 
     A lack of CPU delays every request, and some beyond their timeout. A dead backend leaves the others fast.
     """
-    latencies = [bucket.max_latency_s for bucket in target.timeline if bucket.failed and bucket.max_latency_s]
+    latencies = [bucket.max_latency_s for bucket in request.timeline if bucket.failed and bucket.max_latency_s]
     if len(latencies) < MIN_CONGESTED_BUCKETS:
         return False
-    return median(latencies) >= max(CONGESTED_LATENCY_S, MIN_SLOWDOWN * (target.latency.before.p50_s or 0))
+    return median(latencies) >= max(CONGESTED_LATENCY_S, MIN_SLOWDOWN * (request.latency.before.p50_s or 0))
 
 
 def _check(check: Check, measured: Contention) -> Check:

@@ -55,19 +55,19 @@ class Conclusion(msgspec.Struct, frozen=True):
             )
         if record.set_aside is not None and record.set_aside.is_overload:
             result.starvation = record.set_aside.reason
-            # The failure matrix takes no measurement from a target of this kind.
-            result.targets = [replace(target, kind="overloaded") for target in result.targets]
+            # The failure matrix takes no measurement from a request of this kind.
+            result.targets = [replace(request, kind="overloaded") for request in result.targets]
         if record.set_aside is not None or (result.interference and decision.verdict == UNKNOWN):
             result = _without_blame(result, decision.reason)
         return replace(result, checks=[*result.checks, *record.weaknesses])
 
 
 def _without_blame(result: Result, reason: str) -> Result:
-    """Return a result in which no target, check or dependency counts against the application."""
+    """Return a result in which no request, check or dependency counts against the application."""
     return replace(
         result,
         reason=reason,
-        targets=[replace(target, verdict=UNKNOWN, budget_s=None) for target in result.targets],
+        targets=[replace(request, verdict=UNKNOWN, budget_s=None) for request in result.targets],
         checks=[replace(check, verdict=UNKNOWN) if check.verdict == FAIL else check for check in result.checks],
         dependencies=[],
     )

@@ -1,6 +1,6 @@
 """Decides the verdict of an experiment from its record. It never passes if the fault is not proven or not measured.
 
-A *block* is one fault with its measurements, and `record.inner` has the faults that were nested in it. A *target* is
+A *block* is one fault with its measurements, and `record.inner` has the faults that were nested in it. A *request* is
 the result of one repeated request, and its `budget_s` is the longest outage allowed.
 """
 
@@ -12,7 +12,7 @@ from evenkeel.base.result.verdict import merge
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.history.record import Assertions, ExperimentRecord, Influence, Stop
 from evenkeel.chaos.history.record import Decision as Decision
-from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Target, Verdict, explain
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, RequestResult, Verdict, explain
 
 INTEGRITY_CHECKS = ("acknowledged-writes", "data", "single-leader")
 """The checks whose failure no change by somebody else excuses."""
@@ -90,7 +90,7 @@ def interference(record: ExperimentRecord) -> str:
     ):
         return ""
     only_delays = all(change.influence is Influence.DELAYS for change in record.interference)
-    has_outage = any(target.verdict == FAIL for target in record.targets) or record.stop is not None
+    has_outage = any(request.verdict == FAIL for request in record.request_results) or record.stop is not None
     if only_delays and (has_outage or _undisturbed(record).verdict == PASS):
         return ""
     return describe_changes(record)
@@ -152,14 +152,14 @@ def _unproven(record: ExperimentRecord) -> Decision | None:
 
 
 def _failed(record: ExperimentRecord) -> Decision | None:
-    """Return a failure if a target or a check failed, or the cluster did not become healthy. Otherwise return None.
+    """Return a failure if a request or a check failed, or the cluster did not become healthy. Otherwise return None.
 
     If the weaknesses of `evenkeel prove` explain all of the failures, the block itself passes. The weaknesses then
     decide the verdict, so that a failure is confirmed first and can be waived.
     """
     # `failures` maps the message of each failure to whether a weakness explains it.
-    over_limit = [target for target in record.targets if target.verdict == FAIL]
-    failures = {explain(target): record.has_explained_outages and target.kind == "app" for target in over_limit}
+    over_limit = [request for request in record.request_results if request.verdict == FAIL]
+    failures = {explain(request): record.has_explained_outages and request.kind == "app" for request in over_limit}
     failures |= dict.fromkeys(_checks_with(FAIL, record), False)
     if record.awaited_health and not (record.healthy or record.interrupted or record.lost_access):
         failures |= dict.fromkeys(record.problems or ["not healthy again"], record.has_explained_health)
@@ -172,9 +172,9 @@ def _uncertain(record: ExperimentRecord) -> Decision | None:
     """Return an unknown decision if something that counts was not measured, or nothing had a limit. Else None."""
     doubts = [*record.problems, *_checks_with(UNKNOWN, record)]
     doubts += [
-        f"{target.name}: {target.reason}"
-        for target in record.targets
-        if target.verdict == UNKNOWN and (target.budget_s is not None or target.requests == 0)
+        f"{request.name}: {request.reason}"
+        for request in record.request_results
+        if request.verdict == UNKNOWN and (request.budget_s is not None or request.requests == 0)
     ]
     if record.hit_unprobed:
         doubts.append("the fault hit an application that was not probed: give it a Service, or pass --app-url")
@@ -182,22 +182,24 @@ def _uncertain(record: ExperimentRecord) -> Decision | None:
         doubts.append(f"no request was sent to {', '.join(record.unmeasured)}: give it a Service, or pass --app-url")
     if doubts:
         return Decision(UNKNOWN, "; ".join(doubts))
-    if record.needs_limit and not _limited_targets(record):
-        return Decision(UNKNOWN, "no target had a recovery objective" if record.targets else "nothing was measured")
+    if record.needs_limit and not _limited_requests(record):
+        return Decision(
+            UNKNOWN, "no target had a recovery objective" if record.request_results else "nothing was measured"
+        )
     return None
 
 
 def _passed(record: ExperimentRecord) -> Decision:
-    """Return a pass, whose reason describes the worst outage among the targets with a limit, if there are any."""
+    """Return a pass, whose reason describes the worst outage among the requests with a limit, if there are any."""
     if record.dependencies:
         return Decision(PASS, "no caller hangs, and each recovers by itself")
-    limited = _limited_targets(record)
+    limited = _limited_requests(record)
     if not limited:
         return _ENDED
-    # A target that exceeds its limit by less than its error bar passes too.
-    within = all(target.longest_outage_s <= (target.budget_s or 0) for target in limited)
+    # A request that exceeds its limit by less than its error bar passes too.
+    within = all(request.longest_outage_s <= (request.budget_s or 0) for request in limited)
     summary = "within every limit" if within else "no outage is proven to exceed its limit"
-    worst = max(limited, key=lambda target: target.affected_s + target.error_bar_s)
+    worst = max(limited, key=lambda request: request.affected_s + request.error_bar_s)
     return Decision(PASS, f"{summary}; {explain(worst)}")
 
 
@@ -207,8 +209,8 @@ def _stopped(measured: Decision, stop: Check) -> Decision:
     return Decision(merge([measured.verdict, stop.verdict]), reason)
 
 
-def _limited_targets(record: ExperimentRecord) -> list[Target]:
-    return [target for target in record.targets if target.budget_s is not None]
+def _limited_requests(record: ExperimentRecord) -> list[RequestResult]:
+    return [request for request in record.request_results if request.budget_s is not None]
 
 
 def _checks_with(verdict: Verdict, record: ExperimentRecord) -> list[str]:

@@ -10,9 +10,9 @@ failing. A prober keeps to its schedule, so its bounds are within one interval o
 
 A *hole* is a gap in the measurement: probes were due, but none was conclusive. They were not sent or not recorded, a
 cache responded, a rate limit refused them, the prober was stalled while it waited for the response, or the reference
-target, which no fault affects, failed too. The target may have been down during a hole, so the hole and the failed
+probe, which no fault affects, failed too. The probe may have been down during a hole, so the hole and the failed
 probes next to it widen the error bar, and the longest outage has a lower and an upper bound. Gaps up to
-`MAX_IGNORED_GAP_S` are ignored: the target is assumed to have been as it was on both sides.
+`MAX_IGNORED_GAP_S` are ignored: the probe is assumed to have been as it was on both sides.
 """
 
 from __future__ import annotations
@@ -55,13 +55,13 @@ class Interval(msgspec.Struct, frozen=True):
 
 
 class MeasurementGap(Interval, frozen=True):
-    """A gap in the measurement, in which the target's state is unknown."""
+    """A gap in the measurement, in which the probe's state is unknown."""
 
     reason: str  # "no probe was sent", to be followed by "for 6.0 s"
 
 
 class Window(Interval, frozen=True, kw_only=True):
-    """One continuous outage of a target. Durations are in seconds."""
+    """One continuous outage of a probe. Durations are in seconds."""
 
     duration: float  # the length minus the holes in it
     error_bar: float  # the true duration is within ± this
@@ -82,7 +82,7 @@ NO_PARTIAL_OUTAGE = PartialOutage(0.0, 0.0, 0.0)
 
 
 class Outage(msgspec.Struct, frozen=True, kw_only=True):
-    """The outage windows and measurement gaps of one target over a period. Durations are in seconds."""
+    """The outage windows and measurement gaps of one probe over a period. Durations are in seconds."""
 
     requests: int  # conclusive probes
     failed: int
@@ -154,10 +154,10 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
                 longest = PartialOutage(first.start, end, share)
         return longest if longest.length > self.longest else NO_PARTIAL_OUTAGE
 
-    def as_target(self, name: str, kind: str, timestamp: Callable[[float], str]) -> model.Target:
+    def as_request_result(self, name: str, kind: str, timestamp: Callable[[float], str]) -> model.RequestResult:
         """Return the figures as an entry of run.json that has no verdict yet."""
         partial = self.partial()
-        return model.Target(
+        return model.RequestResult(
             name=name,
             kind=kind,
             verdict=model.Verdict.UNKNOWN,
@@ -203,14 +203,14 @@ def merge_intervals(intervals: Iterable[Interval]) -> list[Interval]:
     return result
 
 
-def find_stalls(targets: Iterable[Sequence[Sample]]) -> list[Interval]:
+def find_stalls(samples_by_probe: Iterable[Sequence[Sample]]) -> list[Interval]:
     """Return the intervals in which the prober was not running: from when a late probe was due until it was sent.
 
-    `targets` has one sequence of samples for each target.
+    `samples_by_probe` has one sequence of samples for each probe.
     """
     return merge_intervals(
         Interval(sample.scheduled, sample.start)
-        for samples in targets
+        for samples in samples_by_probe
         for sample in samples
         if sample.start - sample.scheduled > STALL_THRESHOLD_S or sample.outcome is ProbeOutcome.SKIPPED
     )
@@ -222,10 +222,10 @@ def overlap(intervals: Iterable[Interval], start: float, end: float) -> float:
 
 
 def possible_outages(samples: Sequence[Sample], windows: Iterable[Window]) -> list[Interval]:
-    """Return, for each window, the widest interval in which the target may have been down.
+    """Return, for each window, the widest interval in which the probe may have been down.
 
     It runs from when the last successful probe before the window was sent until the first one after it finished. A
-    success only shows that the target was healthy at some moment during the probe.
+    success only shows that the probe was healthy at some moment during the probe.
     """
     successes = [sample for sample in samples if sample.ok]
     due = [sample.scheduled for sample in successes]
@@ -248,7 +248,7 @@ def inconclusive_reason(
     """Return why a probe is inconclusive, or an empty string if it is conclusive.
 
     `prober_stalls` are the intervals in which the prober was not running, and `reference` those in which the reference
-    target may have been down. A timeout is inconclusive if the prober was stalled for more than half of it. A success
+    probe may have been down. A timeout is inconclusive if the prober was stalled for more than half of it. A success
     is always conclusive.
     """
     if sample.ok or not isinstance(sample, Sample):
@@ -270,11 +270,11 @@ def inconclusive_reason(
 
 
 class _UnhealthyPeriod:
-    """The period between two healthy states of a target, with the failed calls and holes in it."""
+    """The period between two healthy states of a probe, with the failed calls and holes in it."""
 
     def __init__(self, last_healthy: float) -> None:
         self.last_healthy = last_healthy
-        self.failed: list[list[Call]] = [[]]  # the target may have been healthy between two of these lists
+        self.failed: list[list[Call]] = [[]]  # the probe may have been healthy between two of these lists
         self.positions: list[float] = []  # of the failed calls
         self.bursts = 0
         self.successes: list[Call] = []  # since the last failure or hole
@@ -287,7 +287,7 @@ class _UnhealthyPeriod:
         A failure after a success, or the first one, begins a new *burst* of consecutive failures.
         """
         if self.successes and self.positions and round(position - self.positions[-1]) > success_threshold:
-            self.failed.append([])  # probes are missing, so the target may have recovered since the last failure
+            self.failed.append([])  # probes are missing, so the probe may have recovered since the last failure
         self.bursts += bool(self.successes) or not self.positions
         self.failed[-1].append(call)
         self.positions.append(position)
@@ -308,7 +308,7 @@ class _UnhealthyPeriod:
         """Return the outage window of a period that has failures.
 
         Its `duration` leaves out the holes. Its lower bound `at_least` comes from a single run of failures, because the
-        target may have recovered unseen between two runs.
+        probe may have recovered unseen between two runs.
         """
         runs = [run for run in self.failed if run]
         start = runs[0][0].due
@@ -348,7 +348,7 @@ def compute_outage(
     with a failure becomes an outage window.
 
     `interval` is the seconds between calls. Without one there are no holes, and any time without a success may hide an
-    outage. The target was healthy at `since` and should have been called until `until`; they default to one interval
+    outage. The probe was healthy at `since` and should have been called until `until`; they default to one interval
     before the first call and after the last. `prober_stalls` and `reference` are as in `inconclusive_reason`.
     """
     if since is None:

@@ -90,10 +90,10 @@ def await_replacements(
 
 
 def _have_replacements_started(context: ExperimentContext, replaced: Collection[str]) -> bool:
-    for target in targeted(context):
-        pods = (pod for pod in target.app_pods() if pod.metadata.uid not in replaced)
+    for app_context in targeted(context):
+        pods = (pod for pod in app_context.app_pods() if pod.metadata.uid not in replaced)
         started = sum(_has_started(pod) for pod in pods if not pod.metadata.deletion_timestamp)
-        if started < desired_replicas(target.workload()):
+        if started < desired_replicas(app_context.workload()):
             return False
     return True
 

@@ -39,7 +39,7 @@ class ExperimentContext(msgspec.Struct):
     cluster: Cluster
     rest: Rest
     applications: Sequence[Application]  # all are measured; faults target the first; a block may have none
-    target: str = ""  # which of the fault's targets the experiment is about
+    variant: str = ""  # which of the fault's targets the experiment is about
     internal_routes: Sequence[str] = ()
     """The routes that probe pods use inside the cluster (the policy's `inside`). If empty, no probe pods start."""
     external_url: str = ""  # the first application's URL for clients outside the cluster; empty if unknown

@@ -18,7 +18,7 @@ from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.model.simulation.leader_labels import LeaderLabel
 from evenkeel.model.simulation.registry import OPERATORS
 
-TARGET = "labelled"
+VARIANT = "labelled"
 CONVENTIONS: Mapping[str, LeaderLabel] = {
     operator.name: operator.leader_label for operator in OPERATORS if operator.leader_label
 }

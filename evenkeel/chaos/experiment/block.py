@@ -103,7 +103,7 @@ class Block:
         self._endings = [
             ending
             for ending in by_type(run.fault.checks, Ending)
-            if not ending.targets or run.experiment.target in ending.targets
+            if not ending.variants or run.experiment.variant in ending.variants
         ]
 
     @contextmanager

@@ -97,7 +97,7 @@ class ExperimentRun(msgspec.Struct):
     @property
     def tests_control_plane(self) -> bool:
         """Whether the control plane is the subject of the experiment."""
-        return self.aimed_at_control_plane or self.experiment.target in self.fault.control_plane_targets
+        return self.aimed_at_control_plane or self.experiment.variant in self.fault.control_plane_variants
 
     @property
     def is_nested(self) -> bool:

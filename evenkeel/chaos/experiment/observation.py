@@ -52,7 +52,7 @@ from evenkeel.chaos.history.cluster_history import ClusterHistory, NodeState
 from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.follower import Follower, ReadGap
 from evenkeel.chaos.history.history import History, client_keys, judging_keys
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.record import ExperimentRecord
 from evenkeel.chaos.result import UNKNOWN, Check, Result
 from evenkeel.chaos.safety import lever, preflight, records, run_namespace, safety_session
@@ -120,8 +120,8 @@ class DuringClients:
         self._stack.callback(self._follower.stop)
         self._follower.start()
         context = ExperimentContext(plan.cluster, Rest.for_cluster(plan.cluster), plan.applications)
-        inside = [request.target for request in plan.requests if request.inside]
-        outside = [request.target for request in plan.requests if not request.inside]
+        inside = [request.probe for request in plan.requests if request.inside]
+        outside = [request.probe for request in plan.requests if not request.inside]
         candidates = pod_placements(context, inside, self._nodes()) if inside else []
         self._stack.callback(safety_session.end, plan.cluster)
         probes = self._probes = Probes(
@@ -142,8 +142,8 @@ class DuringClients:
             self._stack.callback(self._merged.stop)
             self._merged.start()
         # The baseline must be long enough for a few successes in a row, even of the least frequent request.
-        length_s = SUCCESS_THRESHOLD * max(target.interval_s for target in (*inside, *outside))
-        slowest_s = length_s + max(target.timeout_s for target in (*inside, *outside))
+        length_s = SUCCESS_THRESHOLD * max(probe.interval_s for probe in (*inside, *outside))
+        slowest_s = length_s + max(probe.timeout_s for probe in (*inside, *outside))
         baseline = Baseline(probes.prober, self._merged.pods if self._merged else list, MAX_LAG_S + slowest_s)
         baseline.wait(length_s, BASELINE_TIMEOUT_S + slowest_s)
         self._since = clock.now()
@@ -186,10 +186,8 @@ class DuringClients:
         readings = own_traffic.read_objectives(self._objectives, period.start, period.end)
         history = self._follower.history
         self.disruptions = find_disruptions(history.episodes, history.losses, self.plan.detection_s)
-        requests = [dataclasses.replace(request, target=request.target.public) for request in self.plan.requests]
-        series = [
-            OutageSeries(request.target, period.start, self._periods_of(request.row.name)) for request in requests
-        ]
+        requests = [dataclasses.replace(request, probe=request.probe.public) for request in self.plan.requests]
+        series = [OutageSeries(request.probe, period.start, self._periods_of(request.row.name)) for request in requests]
         from_pods = [outages for outages, request in zip(series, self.plan.requests, strict=True) if request.inside]
         # `_read` fills the series with their samples, and yields the reasons why some samples may be missing.
         interruptions = [
@@ -223,7 +221,7 @@ class DuringClients:
             objectives=readings,
             section=DuringSection(
                 requests=requests,
-                series={outages.target.name: outages for outages in series},
+                series={outages.probe.name: outages for outages in series},
                 disruptions=self.disruptions,
                 rows={row.name: row for row in self.plan.matrix.rows},
                 continuous=not interruptions,
@@ -236,7 +234,7 @@ class DuringClients:
         Even a short gap counts, because probe pods tend to be lost exactly during disruptions.
         """
         if holes := merge_intervals(hole for outages in from_pods for hole in outages.holes):
-            names = join_truncated(sorted({outages.target.service for outages in from_pods if outages.holes}))
+            names = join_truncated(sorted({outages.probe.service for outages in from_pods if outages.holes}))
             longest = max(holes, key=lambda hole: hole.length)
             yield (
                 f"no probe pod observed {names} for {sum(hole.length for hole in holes):.1f} s in all, "
@@ -292,12 +290,12 @@ class DuringClients:
 
 
 def pod_placements(
-    context: ExperimentContext, targets: Sequence[Target], nodes: Mapping[str, NodeState]
+    context: ExperimentContext, probes: Sequence[Probe], nodes: Mapping[str, NodeState]
 ) -> list[Placement]:
     """Return where the first probe pods may run. Raises `ProbeError` if a permission or a node is missing."""
     needed = [*run_namespace.PERMISSIONS, *probe_pod.PERMISSIONS, *run_namespace.permissions(context.rest)]
     needed += [*records.permissions(run_namespace.NAMESPACE), lever.PERMISSION]
-    needed += probe_pod.SECRET_PERMISSIONS if any(target.from_profile for target in targets) else ()
+    needed += probe_pod.SECRET_PERMISSIONS if any(probe.from_profile for probe in probes) else ()
     if refusals := preflight.require_permissions(context.rest, needed):
         missing = ", ".join(refusal.observed for refusal in refusals)
         raise ProbeError(f"--probe-pods: this account {missing}; grant that, or use probes that have a `url`")
@@ -310,12 +308,12 @@ def pod_placements(
 
 
 def _read(source: Prober | MergedSamples | None, series: Sequence[OutageSeries], name: str) -> Iterator[str]:
-    """Add the samples of `source` to the series of its targets, and yield the reasons why some may be missing."""
+    """Add the samples of `source` to the series of its probes, and yield the reasons why some may be missing."""
     if source is None:
         return
     if source.ended_early:
         yield f"{name} ended early: {source.ended_early}"
-    by_name = {outages.target.name: outages for outages in series}
+    by_name = {outages.probe.name: outages for outages in series}
     try:
         for recorded in sample.stream(source.path):
             by_name[recorded.name].add(recorded)

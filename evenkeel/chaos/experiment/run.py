@@ -44,7 +44,7 @@ def run(
     keeps trying.
 
     With `may_repeat`, the experiment runs once more if it got no verdict because other work starved the machine, or
-    because somebody else changed its target. `audits` run before and after the experiment.
+    because somebody else changed its victim. `audits` run before and after the experiment.
 
     Raises:
         InternalError: Evenkeel crashed. The fault was rolled back.
@@ -75,8 +75,10 @@ def _stall(record: ExperimentRecord) -> str:
     nodes_share_machine = any(check.name == SHARED_MACHINE_CHECK for check in record.checks)
     if not nodes_share_machine:
         return ""
-    unknown = (target for target in record.targets if target.verdict == UNKNOWN and target.budget_s is not None)
-    if any(gap.why in _STALLS for target in unknown for gap in target.probe_gaps):
+    unknown = (
+        request for request in record.request_results if request.verdict == UNKNOWN and request.budget_s is not None
+    )
+    if any(gap.why in _STALLS for request in unknown for gap in request.probe_gaps):
         return "the prober got no CPU for a moment"
     # A recovery step is unknown if it was seen after its time limit, but may have happened within it.
     for check in record.checks:
@@ -130,8 +132,8 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
             name=experiment.name,
             fault=experiment.fault,
             title=experiment.title,
-            target=experiment.target,
-            variant=experiment.target,
+            target=experiment.variant,
+            variant=experiment.variant,
             verdict=UNKNOWN,
         )
         return (

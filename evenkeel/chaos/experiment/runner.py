@@ -65,7 +65,7 @@ def names_file(name: str) -> bool:
     return Path(name).suffix in (".yaml", ".yml", ".json")
 
 
-def find_experiment(name: str, target: str = "") -> tuple[Experiment, Fault]:
+def find_experiment(name: str, variant: str = "") -> tuple[Experiment, Fault]:
     """Look up a name, a fault id or the path of a Chaos Toolkit file. Raises `UsageError`."""
     try:
         if names_file(name):
@@ -75,11 +75,11 @@ def find_experiment(name: str, target: str = "") -> tuple[Experiment, Fault]:
             chosen = catalogue.default_experiment(fault)
     except (catalogue.UnknownFaultError, custom.NotAnExperimentError, OSError) as error:
         raise UsageError(str(error)) from error
-    target = target or chosen.target
-    if target not in fault.targets:
-        choices = ", ".join(f"{name} ({description})" for name, description in fault.targets.items())
-        raise UsageError(f"{chosen.name}: unknown target {target!r}; choose from {choices}")
-    return msgspec.structs.replace(chosen, target=target), fault
+    variant = variant or chosen.variant
+    if variant not in fault.variants:
+        choices = ", ".join(f"{name} ({description})" for name, description in fault.variants.items())
+        raise UsageError(f"{chosen.name}: unknown target {variant!r}; choose from {choices}")
+    return msgspec.structs.replace(chosen, variant=variant), fault
 
 
 def without_fault(name: str, settings: Settings, permissions: tuple[Permission, ...] = ()) -> ExperimentRun:
@@ -94,26 +94,26 @@ def without_fault(name: str, settings: Settings, permissions: tuple[Permission, 
     change.requirements = Requirements(permissions=permissions)
     change.disruption = FaultDisruption(only_pods=True)
     settings = msgspec.structs.replace(settings, app=(), on=None)
-    return preparation.open_run(Experiment(name=name, fault=name, target=""), settings, change)
+    return preparation.open_run(Experiment(name=name, fault=name, variant=""), settings, change)
 
 
-def run(name: str, settings: Settings, target: str = "", audits: Audits | None = None) -> Result:
+def run(name: str, settings: Settings, variant: str = "", audits: Audits | None = None) -> Result:
     """Look an experiment up, and run it as `run_chosen` does."""
-    return run_chosen(*find_experiment(name, target), settings, audits)
+    return run_chosen(*find_experiment(name, variant), settings, audits)
 
 
 def run_chosen(chosen: Experiment, fault: Fault, settings: Settings, audits: Audits | None = None) -> Result:
     """Errors during the experiment are reported in the result's verdict and reason.
 
     Raises:
-        UsageError: Disruption is not allowed, or the target needs a test.
+        UsageError: Disruption is not allowed, or the variant needs a test.
         InternalError: Evenkeel crashed. The fault was rolled back.
     """
     if not settings.allow_disruption:
         raise UsageError(DISRUPTION_NOT_ALLOWED)
-    # The cluster blocks such a target, like a drain against a PodDisruptionBudget, until a test removes the obstacle.
-    if chosen.target in fault.retried_targets:
-        raise UsageError(f"{chosen.name}: the target {chosen.target} does not end by itself; use it in `chaos.fault`")
+    # The cluster blocks such a variant, like a drain against a PodDisruptionBudget, until a test removes the obstacle.
+    if chosen.variant in fault.retried_variants:
+        raise UsageError(f"{chosen.name}: the target {chosen.variant} does not end by itself; use it in `chaos.fault`")
     return run_one(chosen, settings, fault, audits=audits)
 
 
@@ -122,9 +122,9 @@ def audits_for(settings: Settings) -> Audits:
     return for_cluster(settings.open_cluster(), settings.load_profile())
 
 
-def plan(name: str, settings: Settings, target: str = "") -> DryRun:
+def plan(name: str, settings: Settings, variant: str = "") -> DryRun:
     """Look an experiment up, and return its `dry_run`."""
-    chosen, fault = find_experiment(name, target)
+    chosen, fault = find_experiment(name, variant)
     return dry_run(chosen, settings, fault)
 
 
@@ -191,14 +191,14 @@ def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: boo
     )
 
 
-def busiest_target(chosen: Experiment, fault: Fault, settings: Settings) -> str:
-    """Return the target that hits the most Ready pods of the application, or the chosen one if none has a victim."""
+def busiest_variant(chosen: Experiment, fault: Fault, settings: Settings) -> str:
+    """Return the variant that hits the most Ready pods of the application, or the chosen one if none has a victim."""
     context = preparation.open_run(chosen, settings, fault).context
     replicas = {}
-    for target in fault.targets:
+    for variant in fault.variants:
         with suppress(ClusterError):
-            replicas[target] = fault.select(context, target).replicas
-    return max(replicas, key=replicas.__getitem__, default=chosen.target)
+            replicas[variant] = fault.select(context, variant).replicas
+    return max(replicas, key=replicas.__getitem__, default=chosen.variant)
 
 
 def settings_for(cluster: Cluster, **others: Any) -> Settings:

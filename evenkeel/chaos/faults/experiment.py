@@ -17,12 +17,12 @@ class Action(NamedTuple):
 
 
 class Experiment(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A fault, its target, and the durations of the experiment's phases in seconds."""
+    """A fault, its variant, and the durations of the experiment's phases in seconds."""
 
     name: str = ""
     title: str = ""
     fault: str  # the fault id, such as F-01
-    target: str  # one of the fault's targets
+    variant: str = msgspec.field(name="target")  # one of the fault's variants
     observe_s: tuple[float, float] = (5.0, 60.0)  # minimum, and maximum if something has not recovered
     healthy_within_s: float = 180.0  # time limit for the cluster to be healthy after the rollback
     respond_within_s: float | None = None  # a shorter limit for probes that still fail in a healthy cluster

@@ -28,7 +28,7 @@ Evidence = Mapping[str, Any]
 A fault should choose values that nothing else changes.
 """
 
-_DEFAULTS = Experiment(fault="", target="")
+_DEFAULTS = Experiment(fault="", variant="")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -109,24 +109,24 @@ class Fault(ABC):
 
     id: str  # a class that sets it is in the catalogue
     title: str  # the action, in lower case: "kill a pod"
-    targets: ClassVar[Mapping[str, str]]  # the values of --target with their meanings; the first is the default
-    application_targets: Collection[str] = ()
-    """The targets that test the application. With these targets, a victim is refused if it includes none of the
+    variants: ClassVar[Mapping[str, str]]  # the values of --target with their meanings; the first is the default
+    application_variants: Collection[str] = ()
+    """The variants that test the application. With these variants, a victim is refused if it includes none of the
     application's Ready pods.
     """
-    control_plane_targets: Collection[str] = ()
-    """The targets that test the control plane. Only for these is the Kubernetes API probed at the full rate."""
+    control_plane_variants: Collection[str] = ()
+    """The variants that test the control plane. Only for these is the Kubernetes API probed at the full rate."""
     aims: Collection[type[Aim]] = ()
     """The kinds of object at which the fault can be aimed. `select` must then return what `context.on` names."""
-    choosing_targets: Collection[str] = ()
-    """The targets that choose a victim by its role, such as "leader". A test can't combine them with a named victim."""
-    targets_with_harmless_revision: Collection[str] = ()
-    """The targets whose test ControllerRevision may stay after the rollback, because a `kubectl rollout undo` to that
-    revision gives working pods. These targets need no permission to delete ControllerRevisions.
+    choosing_variants: Collection[str] = ()
+    """The variants that choose a victim by its role, such as "leader". They can't be combined with a named victim."""
+    variants_with_harmless_revision: Collection[str] = ()
+    """The variants whose test ControllerRevision may stay after the rollback, because a `kubectl rollout undo` to that
+    revision gives working pods. These variants need no permission to delete ControllerRevisions.
     """
-    retried_targets: ClassVar[Mapping[str, Callable[[ExperimentContext, Victim], Evidence]]] = {}
-    """The targets whose injection the cluster blocks until the test removes the obstacle, such as a drain that a
-    PodDisruptionBudget blocks. Each target maps to a function that makes one attempt. The runner repeats that function
+    retried_variants: ClassVar[Mapping[str, Callable[[ExperimentContext, Victim], Evidence]]] = {}
+    """The variants whose injection the cluster blocks until the test removes the obstacle, such as a drain that a
+    PodDisruptionBudget blocks. Each variant maps to a function that makes one attempt. The runner repeats that function
     from `inject` until the rollback, and adds its result to the evidence.
     """
 
@@ -176,8 +176,8 @@ class Fault(ABC):
         return self.requirements.namespaced or self.disruption.only_pods
 
     @abstractmethod
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the victim for one of `targets`, without changing the cluster.
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        """Return the victim for one of `variants`, without changing the cluster.
 
         Raises:
             NoVictimError: The cluster has no suitable victim.
@@ -209,12 +209,12 @@ class Fault(ABC):
 
 
 def experiment_of(fault: Fault) -> Experiment:
-    """Return an experiment on the fault's first target, with the fault's id as its name."""
+    """Return an experiment on the fault's first variant, with the fault's id as its name."""
     return Experiment(
         name=fault.id,
         title=fault.title.capitalize(),
         fault=fault.id,
-        target=next(iter(fault.targets)),
+        variant=next(iter(fault.variants)),
         observe_s=fault.timing.observe_s,
         healthy_within_s=fault.timing.healthy_within_s,
         settle_s=fault.timing.settle_s,

@@ -36,7 +36,7 @@ class Ending:
     """
 
     run: Callable[[ExperimentContext, Victim], Check]
-    targets: Sequence[str] = ()  # the fault's targets that have this step; empty means all targets
+    variants: Sequence[str] = ()  # the fault's variants that have this step; empty means all variants
 
 
 @dataclass(frozen=True)

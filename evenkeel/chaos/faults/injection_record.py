@@ -46,21 +46,21 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
             rollback_finished=times.rollback_finished,
         )
 
-    def during(self, target: str) -> list[Sample]:
-        """Return the evaluable samples of `target` sent after the fault was proven and finished before the rollback."""
-        return self.sent(target, self.proven, self.rollback_started)
+    def during(self, probe_name: str) -> list[Sample]:
+        """Return the evaluable samples of a probe sent after the fault was proven and finished before the rollback."""
+        return self.sent(probe_name, self.proven, self.rollback_started)
 
-    def sent(self, target: str, begin: float, end: float) -> list[Sample]:
-        """Return the evaluable samples of `target` that started at or after `begin` and finished by `end`."""
-        return [sample for sample in self._evaluable_samples(target) if sample.start >= begin and sample.end <= end]
+    def sent(self, probe_name: str, begin: float, end: float) -> list[Sample]:
+        """Return the evaluable samples of `probe_name` that started at or after `begin` and finished by `end`."""
+        return [sample for sample in self._evaluable_samples(probe_name) if sample.start >= begin and sample.end <= end]
 
-    def recovery_time(self, target: str) -> float | None:
-        """Return the seconds from the start of the rollback until `target` responded steadily, or None if it never did.
+    def recovery_time(self, probe_name: str) -> float | None:
+        """Return the seconds from the start of the rollback until a probe responded steadily, or None if it never did.
 
         The time ends at the first of `SUCCESS_THRESHOLD` consecutive successful requests.
         """
         successes: list[Sample] = []
-        for sample in self._evaluable_samples(target):
+        for sample in self._evaluable_samples(probe_name):
             if sample.scheduled >= self.rollback_started:
                 successes = [*successes, sample] if sample.ok else []
                 if len(successes) == SUCCESS_THRESHOLD:
@@ -71,44 +71,44 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
         """Return the policy's limit `name` for this fault, in seconds, or in percent for `failed-percent`."""
         return self.profile.budget(self.fault, name)
 
-    def check_recovery(self, target: str) -> Check:
-        """Check that a target that the fault had stopped responded again within the policy's limit `return`.
+    def check_recovery(self, probe_name: str) -> Check:
+        """Check that a probe that the fault had stopped responded again within the policy's limit `return`.
 
-        The limit runs from the start of the rollback. The check is unknown if the target was not being probed when the
+        The limit runs from the start of the rollback. The check is unknown if the probe was not being probed when the
         limit expired.
         """
-        recovered_after_s = self.recovery_time(target)
+        recovered_after_s = self.recovery_time(probe_name)
         limit_s = self.limit("return")
-        name = f"{target}-return"
-        probe_times = [sample.scheduled - self.rollback_started for sample in self._evaluable_samples(target)]
+        name = f"{probe_name}-return"
+        probe_times = [sample.scheduled - self.rollback_started for sample in self._evaluable_samples(probe_name)]
         if not probe_times:
-            return checked(name, None, f"{target} was not probed")
+            return checked(name, None, f"{probe_name} was not probed")
         if recovered_after_s is None:
-            message = f"{target} did not respond again"
+            message = f"{probe_name} did not respond again"
             if probe_times[-1] > limit_s:
                 return checked(name, False, message)
             message += f", but it was not probed later than {probe_times[-1]:.1f} s after the rollback began"
             message += f", limit {limit_s:g} s"
             return checked(name, None, message)
-        message = f"{target} responds again {recovered_after_s:.2f} s after the rollback began, limit {limit_s:g} s"
+        message = f"{probe_name} responds again {recovered_after_s:.2f} s after the rollback began, limit {limit_s:g} s"
         gap_s = recovered_after_s - max((at for at in probe_times if at < recovered_after_s), default=0.0)
-        # If the limit expired during a gap in the probing, the target may have recovered in time.
+        # If the limit expired during a gap in the probing, the probe may have recovered in time.
         if recovered_after_s - gap_s <= limit_s < recovered_after_s and gap_s > MAX_IGNORED_GAP_S:
             return checked(name, None, f"{message}; it was not probed in the {gap_s:.1f} s before that")
         check = checked(name, recovered_after_s <= limit_s, message)
         return msgspec.structs.replace(check, seconds=round(recovered_after_s, 3), budget_s=limit_s)
 
-    def check_rejected(self, target: str, *, propagation_s: float = 0.0) -> Check:
-        """Check that every request to `target` was rejected while the fault was in place.
+    def check_rejected(self, probe_name: str, *, propagation_s: float = 0.0) -> Check:
+        """Check that every request to `probe_name` was rejected while the fault was in place.
 
         Requests in the first `propagation_s` seconds after the proof are ignored: some servers may not be affected yet.
         The check is unknown if no request ended for more than `MAX_POLL_GAP_S`, because one might have succeeded then.
         """
         begin = self.proven + propagation_s
-        during = self.sent(target, begin, self.rollback_started)
-        name = f"{target}-refused"
+        during = self.sent(probe_name, begin, self.rollback_started)
+        name = f"{probe_name}-refused"
         if not during:
-            return checked(name, None, f"{target} was not probed while the fault lasted")
+            return checked(name, None, f"{probe_name} was not probed while the fault lasted")
         accepted = [sample.seq for sample in during if sample.ok]
         if accepted:
             message = f"{len(accepted)} of {len(during)} requests were acknowledged; the fault must prevent all"
@@ -121,12 +121,12 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
         longest_gap = max(later - earlier for earlier, later in pairwise(ends))
         if longest_gap > MAX_POLL_GAP_S:
             message = (
-                f"all {len(during)} were refused, but {target} was not probed for {longest_gap:.1f} s of the fault"
+                f"all {len(during)} were refused, but {probe_name} was not probed for {longest_gap:.1f} s of the fault"
             )
             return checked(name, None, message)
         return checked(name, True, f"all {len(during)} requests were refused while the fault lasted")
 
-    def check_fast_failure(self, targets: Sequence[str]) -> Check:
+    def check_fast_failure(self, probe_names: Sequence[str]) -> Check:
         """Check that failed requests got an error instead of a timeout.
 
         Only requests that failed later than the policy's limit `refusal`, in seconds after the injection, are counted.
@@ -134,7 +134,9 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
         machine.
         """
         limit_s = self.limit("refusal")
-        failed = [sample for target in targets for sample in self._evaluable_samples(target) if not sample.ok]
+        failed = [
+            sample for probe_name in probe_names for sample in self._evaluable_samples(probe_name) if not sample.ok
+        ]
         failed = [
             sample for sample in failed if self.injected <= sample.scheduled and sample.end <= self.rollback_started
         ]
@@ -149,5 +151,5 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
             f"{message}; up to {MAX_HANGING_REQUEST_FRACTION:.0%} may",
         )
 
-    def _evaluable_samples(self, target: str) -> list[Sample]:
-        return conclusive(self.samples.get(target, ()))
+    def _evaluable_samples(self, probe_name: str) -> list[Sample]:
+        return conclusive(self.samples.get(probe_name, ()))

@@ -24,7 +24,7 @@ from evenkeel.chaos.safety.preflight import Refusal, require_etcd_quorum, requir
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 
-WORKER_TARGET = {"worker": "the worker that runs most pods of the application"}
+WORKER_VARIANT = {"worker": "the worker that runs most pods of the application"}
 CONTROL_PLANE_PERMISSIONS = (etcd.PERMISSION, elections.PERMISSION)
 """The permissions that are needed to find out which leaders run on a control-plane node."""
 

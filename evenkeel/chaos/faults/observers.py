@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.history.observer import Poller
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.recovery_step import RecoveryStep
 
 
@@ -24,10 +24,10 @@ class Poll:
 
 
 @dataclass(frozen=True)
-class Probe:
-    """An observer that sends requests to further probe targets."""
+class Send:
+    """An observer that sends requests to further probes."""
 
-    create_targets: Callable[[ExperimentContext], Sequence[Target]]
+    create_probes: Callable[[ExperimentContext], Sequence[Probe]]
 
 
 @dataclass(frozen=True)
@@ -54,7 +54,7 @@ class Until:
     condition: Callable[[Observation], bool]
 
 
-FaultObserver = Poll | Probe | Write | Steps | Until
+FaultObserver = Poll | Send | Write | Steps | Until
 
 
 def pollers(observers: Sequence[FaultObserver], context: ExperimentContext) -> list[Poller]:
@@ -63,14 +63,14 @@ def pollers(observers: Sequence[FaultObserver], context: ExperimentContext) -> l
     return [poller for poller in created if poller is not None]
 
 
-def probe_targets(observers: Sequence[FaultObserver], context: ExperimentContext) -> list[Target]:
-    """Return the targets of the `Probe` observers.
+def further_probes(observers: Sequence[FaultObserver], context: ExperimentContext) -> list[Probe]:
+    """Return the probes of the `Send` observers.
 
     Raises:
         RestError: A request to the API server failed.
     """
-    probes = [observer for observer in observers if isinstance(observer, Probe)]
-    return [target for probe in probes for target in probe.create_targets(context)]
+    probes = [observer for observer in observers if isinstance(observer, Send)]
+    return [request for probe in probes for request in probe.create_probes(context)]
 
 
 def write_url(observers: Sequence[FaultObserver], context: ExperimentContext) -> str:

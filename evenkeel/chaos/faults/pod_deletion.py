@@ -16,7 +16,7 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import resource_path
 
 SYSTEM_NAMESPACE = "kube-system"
-GRACEFUL_DELETE_TARGET = "delete"  # the target for which a pod gets its termination grace period
+GRACEFUL_DELETE_VARIANT = "delete"  # the variant for which a pod gets its termination grace period
 
 APP_PERMISSIONS = (
     *allow("delete get", "pods", "", APP_NAMESPACE),
@@ -36,7 +36,7 @@ def pod_uids(context: ExperimentContext, victim: Victim) -> Evidence:
         pod = context.pod(victim.namespace, name)
         if pod is None or pod.metadata.uid != uid:
             state = "gone"
-        elif pod.metadata.deletion_timestamp and victim.target == GRACEFUL_DELETE_TARGET:
+        elif pod.metadata.deletion_timestamp and victim.variant == GRACEFUL_DELETE_VARIANT:
             state = "terminating"
         else:
             state = uid
@@ -45,7 +45,7 @@ def pod_uids(context: ExperimentContext, victim: Victim) -> Evidence:
 
 
 def delete_pods(context: ExperimentContext, victim: Victim) -> None:
-    """Delete the victim's pods, with the shortest safe grace period unless the target is `GRACEFUL_DELETE_TARGET`.
+    """Delete the victim's pods, with the shortest safe grace period unless the variant is `GRACEFUL_DELETE_VARIANT`.
 
     They are deleted concurrently. Otherwise the first would be replaced while the last still serves.
 
@@ -58,7 +58,7 @@ def delete_pods(context: ExperimentContext, victim: Victim) -> None:
         if pod is None or pod.metadata.uid != uid:
             raise NoVictimError(f"Pod {victim.namespace}/{name} was gone before the fault; run the fault again")
         pods[name] = pod
-    kill = victim.target != GRACEFUL_DELETE_TARGET
+    kill = victim.variant != GRACEFUL_DELETE_VARIANT
     run_concurrently(lambda name: overlap.delete_pod(context.rest, pods[name], kill=kill, missing_ok=False), list(pods))
 
 

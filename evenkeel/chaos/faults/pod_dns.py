@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from urllib.parse import urlencode
 
-from evenkeel.chaos.clients.probes.api_server import api_target
+from evenkeel.chaos.clients.probes.api_server import api_probe
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.victim import NoVictimError
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.kube.rest import RestError, resource_path
 
@@ -59,8 +59,8 @@ def require_baseline(context: ExperimentContext) -> None:
         raise NoVictimError(f"{DIAL_QUERY['host']} does not resolve even before the fault; fix DNS first")
 
 
-def dns_targets(context: ExperimentContext, node: str = "") -> list[Target]:
-    """Return the probe target `names`, for which a pod of the application keeps resolving a name.
+def dns_probes(context: ExperimentContext, node: str = "") -> list[Probe]:
+    """Return the probe `names`, for which a pod of the application keeps resolving a name.
 
     The pod is on `node` if one is given. The list is empty if no pod can be reached, or if Evenkeel's in-cluster
     clients already probe DNS.
@@ -74,7 +74,7 @@ def dns_targets(context: ExperimentContext, node: str = "") -> list[Target]:
         return []
     path = f"{path}?{urlencode(DIAL_QUERY)}"
     interval_s = context.cluster.costly_probe_interval_s
-    return [api_target(context, path, name="names", kind="dns", reuse=True, interval_s=interval_s)]
+    return [api_probe(context, path, name="names", kind="dns", reuse=True, interval_s=interval_s)]
 
 
 def _dial_path(context: ExperimentContext, node: str) -> str:

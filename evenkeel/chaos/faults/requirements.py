@@ -16,8 +16,8 @@ class Requirements:
     """The capabilities, RBAC permissions and objects that a fault needs. By default it needs only the API server."""
 
     capabilities: Set[Capability] = frozenset()
-    target_capabilities: Mapping[str, Set[Capability]] = field(default_factory=dict)
-    """Further capabilities for some of the fault's targets."""
+    variant_capabilities: Mapping[str, Set[Capability]] = field(default_factory=dict)
+    """Further capabilities for some of the fault's variants."""
     permissions: tuple[Permission, ...] = ()
     """The permissions beyond those that every experiment needs."""
     why_not_applicable: Callable[[ExperimentContext], str] | None = None
@@ -31,9 +31,9 @@ class Requirements:
     edges: bool = False
     """Whether the fault hits the edges that `--edge` names. Their callers are then probed too."""
 
-    def capabilities_for(self, target: str) -> frozenset[Capability]:
-        """Return all capabilities that the fault needs for one of its targets."""
-        return frozenset({*self.capabilities, *self.target_capabilities.get(target, ())})
+    def capabilities_for(self, variant: str) -> frozenset[Capability]:
+        """Return all capabilities that the fault needs for one of its variants."""
+        return frozenset({*self.capabilities, *self.variant_capabilities.get(variant, ())})
 
     @property
     def namespaced(self) -> bool:

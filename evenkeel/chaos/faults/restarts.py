@@ -69,7 +69,7 @@ def app_pod_steps(observation: Observation) -> list[RecoveryStep]:
 
 def pod_changes(observation: Observation) -> list[Change]:
     """Return the changes to the pods of each targeted application since the injection."""
-    keys = {f"pods/{target.app_name}" for target in targeted(observation.context)}
+    keys = {f"pods/{app_context.app_name}" for app_context in targeted(observation.context)}
     return [change for change in observation.after_injection if change.key in keys]
 
 

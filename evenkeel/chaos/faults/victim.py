@@ -29,7 +29,9 @@ class Victim(msgspec.Struct, frozen=True):
     container: str = ""
     owner: str = ""  # the controller of a pod that the fault creates
     addresses: tuple[str, ...] = ()  # the IP address of a server, or the peer URLs of an etcd member
-    target: str = ""  # the key in `Fault.targets`, if the fault treats its targets differently
+    variant: str = msgspec.field(
+        default="", name="target"
+    )  # the key in `Fault.variants`, if the fault treats its variants differently
     tag: str = ""  # a unique name for the objects that this experiment run creates
     edges: tuple[ResolvedEdge, ...] = ()  # the callers and dependencies of a fault on edges
     paths: tuple[str, ...] = ()  # the API paths of the objects that the fault edits

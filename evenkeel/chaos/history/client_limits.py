@@ -9,7 +9,7 @@ from msgspec import Struct
 
 from evenkeel.base.profile import Profile
 from evenkeel.chaos.context.application import Application
-from evenkeel.chaos.history.probe_target import OBSERVED_ONLY_KINDS, Target
+from evenkeel.chaos.history.probe import OBSERVED_ONLY_KINDS, Probe
 from evenkeel.model.impact.outage_limit import NO_LIMIT, OutageLimit, ServiceClass, ServiceNames, allowed_outage
 
 
@@ -24,18 +24,18 @@ class ClientLimits(Struct, frozen=True):
     max_outage_s: float | None = None  # the limit that a test asserts, which overrides the policy's
     replicated: frozenset[str] = frozenset()  # the applications that a rollout updates, and that have several pods
 
-    def of_probe(self, policy: Profile, target: Target) -> OutageLimit:
+    def of_probe(self, policy: Profile, probe: Probe) -> OutageLimit:
         """Return the longest outage allowed for a probe.
 
         A limit that a test asserts applies only to the applications under test. A probe of anything else, such as the
         API server or another workload, gets the policy's limit, or none if the fault is meant to stop what it calls.
         """
-        if target.kind in OBSERVED_ONLY_KINDS:
+        if probe.kind in OBSERVED_ONLY_KINDS:
             return NO_LIMIT
-        if target.application in self.services:
-            return self._of_application(policy, target.application, target.service, target.kind, self.max_outage_s)
-        tier = _by_workload(target.application).classify(policy).tier if target.application else ""
-        return allowed_outage(policy, self.fault, ServiceClass(tier, target.kind), intended=target.kind in self.stopped)
+        if probe.application in self.services:
+            return self._of_application(policy, probe.application, probe.service, probe.kind, self.max_outage_s)
+        tier = _by_workload(probe.application).classify(policy).tier if probe.application else ""
+        return allowed_outage(policy, self.fault, ServiceClass(tier, probe.kind), intended=probe.kind in self.stopped)
 
     def of_traffic(self, policy: Profile, app: Application) -> OutageLimit:
         """Return the limit of each request of the locustfile: the one set for that traffic, or else that of `app`."""

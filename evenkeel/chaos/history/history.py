@@ -27,7 +27,7 @@ from evenkeel.chaos.history.leases import Leadership as Raft
 from evenkeel.chaos.history.locust_recording import LocustRun
 from evenkeel.chaos.history.metrics import Metrics, NoMetrics, Reading
 from evenkeel.chaos.history.poll_history import NEVER, PollHistory
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.record import Decision, ExperimentRecord
 from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.history.sample import ProbeRecording, Sample
@@ -67,7 +67,7 @@ class Probes(Struct, frozen=True, kw_only=True):
     until: float = NEVER
     outside: ProbeRecording | None = None  # from this machine; None: they could not be read
     pods: Sequence[ProbePod] = ()
-    required: Sequence[Target] = ()  # those of the policy that a pod must send
+    required: Sequence[Probe] = ()  # those of the policy that a pod must send
     unprobed_reasons: Sequence[str] = ()  # what was not measured from inside, and why
 
 

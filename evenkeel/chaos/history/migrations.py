@@ -49,7 +49,11 @@ def _renamed(old: Any, **names: str) -> Any:
 
 
 def _fault(old: Json) -> Any:
-    return _renamed(old, subjects="tests")
+    return _renamed(old, subjects="tests", targets="victims")
+
+
+def _requests(old: Json | None) -> Any:
+    return _renamed(old, target="probe")
 
 
 def _block(old: Json) -> Json:
@@ -64,8 +68,11 @@ def _planned_fault(old: Json) -> Json:
         "of": "prove",
         "inner": inner,
         "fault": _fault(old["fault"]),
-        "trial": bare and bare | {"fault": _fault(bare["fault"])},
-        "late": [_renamed(damage, subject="test") for damage in old.get("late", ())],
+        "trial": bare and bare | {"fault": _fault(bare["fault"]), "requests": list(map(_requests, bare["requests"]))},
+        "late": [
+            _renamed(damage, subject="test") | {"requests": _requests(damage.get("requests"))}
+            for damage in old.get("late", ())
+        ],
     }
     return outermost | {
         "clients": [*outermost.get("clients", ()), *trial["calls"]],
@@ -85,13 +92,18 @@ def _load_test(old: Json) -> Json:
 def _observation(old: Json) -> Json:
     start, end = old["period"]["start"], old["period"]["end"]
     started = timestamp(start + old["clock"]["offset_s"])
+    section = {
+        "of": "during",
+        "subjects": list(map(_requests, old["subjects"])),
+        "disruptions": [_renamed(disruption, target="victim") for disruption in old["disruptions"]],
+    }
     return _pick(old, "policy", "client_keys", "clock") | {
         "format": V2,
         "experiment": {"name": "observation", "verdict": "unknown", "started": started} | _pick(old, "unprobed"),
         "record": _pick(old, "checks"),
         "times": {"started": start, "ended": end},
         "objectives": old.get("readings", {}),
-        "section": {"of": "during"} | _pick(old, "subjects", "series", "disruptions", "rows", "continuous"),
+        "section": section | _pick(old, "series", "rows", "continuous"),
     }
 
 

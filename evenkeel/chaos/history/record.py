@@ -8,7 +8,7 @@ from typing import NamedTuple
 import msgspec
 
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
-from evenkeel.chaos.result import Check, Target, Verdict
+from evenkeel.chaos.result import Check, RequestResult, Verdict
 
 
 class Decision(NamedTuple):
@@ -31,7 +31,7 @@ class Influence(StrEnum):
 
     DELAYS = "delays"  # it may delay the recovery of the pods, but failed requests count as usual
     DISTURBS = "disturbs"  # it may explain any failure, but a pass counts
-    INVALIDATES = "invalidates"  # the fault or its target is no longer the one that was to be tested
+    INVALIDATES = "invalidates"  # the fault or its victim is no longer the one that was to be tested
 
 
 class Interference(msgspec.Struct, frozen=True):
@@ -72,11 +72,13 @@ class ExperimentRecord(msgspec.Struct, frozen=True, kw_only=True):
     lost_access: bool = False  # the credentials failed for a while after the injection
     hit_unprobed: bool = False  # the fault hit the applications under test, and one of them was not probed
     unmeasured: tuple[str, ...] = ()  # the applications that must survive, and that no client measured
-    starvation: str = ""  # how other work starved the nodes' machine; `targets` and `checks` already allow for it
+    starvation: str = (
+        ""  # how other work starved the nodes' machine; `request_results` and `checks` already allow for it
+    )
     needs_limit: bool = True  # False where a test's own assertions judge the outages
     interference: tuple[Interference, ...] = ()
     stop: Stop | None = None
-    targets: tuple[Target, ...] = ()
+    request_results: tuple[RequestResult, ...] = msgspec.field(default=(), name="targets")
     checks: tuple[Check, ...] = ()
     dependencies: tuple[DependencyOutcome, ...] = ()
     audit: Check | None = None  # the comparison of the audits before and after the fault, if they ran

@@ -20,7 +20,7 @@ from evenkeel.base.confidentiality import private_files
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.clock import since_boot_s
 from evenkeel.chaos.history.calls import Call
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 
 FORMAT = "evenkeel.samples/v4"
 
@@ -52,7 +52,7 @@ class ProbeOutcome(IntEnum):
 
     @property
     def conclusive(self) -> bool:
-        """Return whether the outcome is a success or failure of the target, rather than a gap in the measurement."""
+        """Return whether the outcome is a success or failure of the probe, rather than a gap in the measurement."""
         return self < ProbeOutcome.THROTTLED
 
 
@@ -91,7 +91,7 @@ RATE_ADVICE = "lower the `rate` of the probe, or exempt it from the rate limit"
 
 
 class Sample(Call, frozen=True, array_like=True, kw_only=True):
-    """The result of one probe of the target `name`, which was due at the time `scheduled`.
+    """The result of one probe of the probe `name`, which was due at the time `scheduled`.
 
     `error` is set for an inconclusive probe as well as for a failed one. `outcome.conclusive` tells them apart.
     """
@@ -134,7 +134,7 @@ class Sample(Call, frozen=True, array_like=True, kw_only=True):
 
 
 def conclusive(samples: Iterable[Sample]) -> list[Sample]:
-    """Return the samples that show a success or a failure of their target."""
+    """Return the samples that show a success or a failure of their probe."""
     return [sample for sample in samples if sample.outcome.conclusive]
 
 
@@ -149,7 +149,7 @@ class Header(msgspec.Struct, frozen=True, kw_only=True):
     format: str = FORMAT
     began: float  # the monotonic clock
     wall: float  # Unix time at the same instant
-    targets: list[Target]
+    probes: list[Probe] = msgspec.field(name="targets")
 
 
 class _EndMarker(msgspec.Struct, frozen=True):
@@ -158,31 +158,31 @@ class _EndMarker(msgspec.Struct, frozen=True):
 
 
 class ProbeRecording(msgspec.Struct, frozen=True, kw_only=True):
-    """The targets and samples of one samples file."""
+    """The probes and samples of one samples file."""
 
-    targets: Sequence[Target]
-    samples: dict[str, list[Sample]]  # by target, in order of schedule
+    probes: Sequence[Probe] = msgspec.field(name="targets")
+    samples: dict[str, list[Sample]]  # by probe, in order of schedule
     began: float = 0.0  # the header's start time, which identifies the file
     suspended_s: float | None = None  # how long the machine was suspended; None: the file has no end marker
 
     @property
     def public(self) -> ProbeRecording:
         """A copy that is safe to write to disk."""
-        return msgspec.structs.replace(self, targets=[target.public for target in self.targets])
+        return msgspec.structs.replace(self, probes=[probe.public for probe in self.probes])
 
 
 class SamplesError(Exception):
     """The file is not a samples file, or was modified after it was written."""
 
 
-def by_target(samples: Sequence[Sample], targets: Sequence[Target]) -> dict[str, list[Sample]]:
-    """Group the samples by target name, in order of schedule.
+def by_probe(samples: Sequence[Sample], probes: Sequence[Probe]) -> dict[str, list[Sample]]:
+    """Group the samples by probe name, in order of schedule.
 
     Raises:
-        KeyError: A sample belongs to none of the targets, or two of them have the same name.
+        KeyError: A sample belongs to none of the probes, or two of them have the same name.
     """
-    by_name: dict[str, list[Sample]] = {target.name: [] for target in targets}
-    if len(by_name) < len(targets):  # the successes of one would hide the outage of the other
+    by_name: dict[str, list[Sample]] = {probe.name: [] for probe in probes}
+    if len(by_name) < len(probes):  # the successes of one would hide the outage of the other
         raise KeyError("two targets have the same name")
     for sample in sorted(samples, key=lambda sample: sample.seq):
         by_name[sample.name].append(sample)
@@ -221,10 +221,10 @@ def read(path: Path) -> ProbeRecording:
             if end_marker.checksum != zlib.crc32(line + b"\n" + records):
                 raise ValueError("the checksum at the end of the file does not match its content")
             suspended_s = end_marker.suspended_s
-        samples = by_target(_sample_decoder.decode_lines(records), header.targets)
+        samples = by_probe(_sample_decoder.decode_lines(records), header.probes)
     except (msgspec.MsgspecError, KeyError, ValueError) as error:
         raise SamplesError(f"{path}: samples were changed after the prober had written them ({error})") from error
-    return ProbeRecording(targets=header.targets, samples=samples, began=header.began, suspended_s=suspended_s)
+    return ProbeRecording(probes=header.probes, samples=samples, began=header.began, suspended_s=suspended_s)
 
 
 def stream(path: Path) -> Iterator[Sample]:
@@ -237,7 +237,7 @@ def stream(path: Path) -> Iterator[Sample]:
     with path.open("rb") as file:
         checksum = zlib.crc32(header := file.readline())
         try:
-            names = {target.name for target in msgspec.json.decode(header, type=Header).targets}
+            names = {probe.name for probe in msgspec.json.decode(header, type=Header).probes}
             for line in file:
                 if line.startswith(b"{"):
                     if msgspec.json.decode(line, type=_EndMarker).checksum == checksum:
@@ -258,7 +258,7 @@ class Writer:
     A partial write raises `OSError`, so that missing samples end the prober instead of going unnoticed.
     """
 
-    def __init__(self, path: Path, targets: Sequence[Target]) -> None:
+    def __init__(self, path: Path, probes: Sequence[Probe]) -> None:
         """Create the file. Only the user may read it, because it shows which addresses were probed, and when."""
         flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_APPEND | os.O_NOFOLLOW | os.O_CLOEXEC
         self._file = os.open(path, flags, private_files.FILE_MODE)
@@ -268,7 +268,7 @@ class Writer:
         self._suspended_at_start_s = suspended_s()
         self._pending: list[Sample] = []
         self.began = clock.now()
-        self._write([Header(began=self.began, wall=clock.unix_time(), targets=[target.public for target in targets])])
+        self._write([Header(began=self.began, wall=clock.unix_time(), probes=[probe.public for probe in probes])])
 
     def add(self, sample: Sample) -> None:
         """Buffer a sample until the next flush."""

@@ -19,7 +19,7 @@ from evenkeel.chaos.load import catalogue
 from evenkeel.chaos.load.evaluation import Evaluation, explain
 from evenkeel.chaos.load.recording import CPU_WAIT, LoadRecording
 from evenkeel.chaos.load.series import to_series
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Target, Verdict, outage_text
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, RequestResult, Verdict, outage_text
 from evenkeel.model.impact.outage_limit import OutageLimit, ServiceClass, allowed_outage
 
 DESCRIPTION = ("name", "title", "variant", "target", "driver", "reason_code", "started", "finished", "history")
@@ -121,31 +121,31 @@ def _user_figures(history: History, policy: Profile, control: str) -> Iterator[L
             start=times.started, end=times.ended, format_timestamp=history.clock.format_timestamp
         )
         limit_s = request_limit(policy, control).seconds
-        targets, check = locust_requests.evaluate(history.locust, period, limit_s, policy.traffic.observe_only)
-        for target in targets:
-            yield from _request_figures(target, control)
+        request_results, check = locust_requests.evaluate(history.locust, period, limit_s, policy.traffic.observe_only)
+        for request in request_results:
+            yield from _request_figures(request, control)
         yield _locust_figure(check, control)
     for objective in policy.objectives:
         yield _objective_figure(objectives.evaluate(objective, history.objectives), control)
 
 
-def _request_figures(target: Target, control: str) -> Iterator[LoadMetric]:
+def _request_figures(request: RequestResult, control: str) -> Iterator[LoadMetric]:
     """Yield the figures of one request of the user's locustfile: its longest outage, and its latency."""
     yield LoadMetric(
         control=control,
-        name=f"outage of {target.name}",
-        what=f"{target.name}: longest outage {outage_text(target)}, {target.failed} of {target.requests} failed",
-        value=target.affected_s,
-        budget=target.budget_s,
-        why=target.reason,
-        verdict=target.verdict,
+        name=f"outage of {request.name}",
+        what=f"{request.name}: longest outage {outage_text(request)}, {request.failed} of {request.requests} failed",
+        value=request.affected_s,
+        budget=request.budget_s,
+        why=request.reason,
+        verdict=request.verdict,
     )
-    latency = target.latency.during
+    latency = request.latency.during
     if latency.p99_s is not None:
         yield LoadMetric(
             control=control,
-            name=f"p99 of {target.name}",
-            what=f"{target.name}: p50 {latency.p50_s:.3f} s, p99 {latency.p99_s:.3f} s, max {latency.max_s:.3f} s",
+            name=f"p99 of {request.name}",
+            what=f"{request.name}: p50 {latency.p50_s:.3f} s, p99 {latency.p99_s:.3f} s, max {latency.max_s:.3f} s",
             value=latency.p99_s,
             verdict=PASS,
         )

@@ -68,14 +68,14 @@ def is_http(probe: Probe) -> bool:
 
 
 def _request(probe: Probe) -> dict[str, object]:
-    target = user_probes.as_target(probe)
+    request = user_probes.as_probe(probe)
     return {
-        "method": target.method,
+        "method": request.method,
         "path": probe.path or "/",
-        "headers": target.headers,
-        "body": target.body,
-        "statuses": target.good_status,
-        "text": target.expect,
+        "headers": request.headers,
+        "body": request.body,
+        "statuses": request.good_status,
+        "text": request.expect,
     }
 
 

@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
-from evenkeel.base.result.model import Experiment, Run, State, Target, Verdict
+from evenkeel.base.result.model import Experiment, RequestResult, Run, State, Verdict
 from evenkeel.base.wording import join_truncated
 from evenkeel.report import changes, page, points
 from evenkeel.report.evidence.retests import Failure, failures
@@ -19,8 +19,8 @@ class TestedFault(NamedTuple):
     """The experiments of one fault in all runs, and the worst outages in them."""
 
     experiments: list[Experiment]
-    application: Target | None  # None: no application was probed
-    other: Target | None  # of the cluster or another system; None: it was not out, or has no limit
+    application: RequestResult | None  # None: no application was probed
+    other: RequestResult | None  # of the cluster or another system; None: it was not out, or has no limit
 
 
 def render(runs: Sequence[Run], hashes: Mapping[str, str], *, by: str, now: str) -> str:
@@ -94,18 +94,18 @@ def _group_by_fault(runs: Iterable[Run]) -> list[TestedFault]:
 
 def _tested_fault(experiments: list[Experiment]) -> TestedFault:
     """Return the experiments with their worst application target, and the worst other outage that has a limit."""
-    targets = [target for experiment in experiments for target in experiment.targets if target.requests]
+    request_results = [request for experiment in experiments for request in experiment.targets if request.requests]
     others = [
-        target
-        for target in targets
-        if target.kind not in _APPLICATION_KINDS and target.budget_s is not None and target.affected_s
+        request
+        for request in request_results
+        if request.kind not in _APPLICATION_KINDS and request.budget_s is not None and request.affected_s
     ]
-    applications = [target for target in targets if target.kind in _APPLICATION_KINDS]
+    applications = [request for request in request_results if request.kind in _APPLICATION_KINDS]
     return TestedFault(experiments, _worst_target(applications), _worst_target(others))
 
 
-def _worst_target(targets: Iterable[Target]) -> Target | None:
-    return max(targets, key=lambda target: (target.verdict is Verdict.FAIL, target.affected_s), default=None)
+def _worst_target(request_results: Iterable[RequestResult]) -> RequestResult | None:
+    return max(request_results, key=lambda request: (request.verdict is Verdict.FAIL, request.affected_s), default=None)
 
 
 def _probes(tested: Iterable[TestedFault]) -> dict[str, tuple[list[str], bool]]:
@@ -117,13 +117,13 @@ def _probes(tested: Iterable[TestedFault]) -> dict[str, tuple[list[str], bool]]:
     sent: dict[str, dict[str, None]] = defaultdict(dict)
     functional: dict[str, bool] = {}
     for experiment in (experiment for fault in tested for experiment in fault.experiments):
-        by_application: dict[str, list[Target]] = defaultdict(list)
-        for target in experiment.targets:
-            if target.kind in _APPLICATION_KINDS and target.requests:
-                by_application[target.application or experiment.application or target.name].append(target)
-        for name, targets in by_application.items():
-            sent[name] |= dict.fromkeys(target.probe or "not recorded" for target in targets)
-            functional[name] = functional.get(name, True) and any(target.functional for target in targets)
+        by_application: dict[str, list[RequestResult]] = defaultdict(list)
+        for request in experiment.targets:
+            if request.kind in _APPLICATION_KINDS and request.requests:
+                by_application[request.application or experiment.application or request.name].append(request)
+        for name, request_results in by_application.items():
+            sent[name] |= dict.fromkeys(request.probe or "not recorded" for request in request_results)
+            functional[name] = functional.get(name, True) and any(request.functional for request in request_results)
     return {name: (list(probes), functional[name]) for name, probes in sent.items()}
 
 

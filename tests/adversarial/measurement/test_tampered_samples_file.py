@@ -13,7 +13,7 @@ from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from tests.adversarial.measurement.conftest import OnInjection, current_prober
 from tests.chaos.fake_api import FakeApi
 
@@ -42,7 +42,7 @@ def test_samples_file_changed_after_probing_is_unknown(
 ) -> None:
     other = tmp_path / "other.samples"
     names = ("api-read", "api-read-reused", "api-write", "app", "app-reused")
-    with Prober(Config(targets=[Target(name=n, url=f"{api.url}/healthz") for n in names], samples=str(other))):
+    with Prober(Config(probes=[Probe(name=n, url=f"{api.url}/healthz") for n in names], samples=str(other))):
         pass
     stop = Prober.stop
 

@@ -8,7 +8,7 @@ from typing import Any, cast
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment.conclusion import observations
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.faults.cluster.several_at_once import ROLLING_TARGET, SeveralAtOnce
+from evenkeel.chaos.faults.cluster.several_at_once import ROLLING_VARIANT, SeveralAtOnce
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.fault_times import FaultTimes
@@ -21,7 +21,7 @@ ALL_POLL_TIMES = tuple(n / 2 for n in range(100))
 
 def rolling_reboot_check(*poll_times: float, changes: Any = ()) -> Check:
     """Return the fault's check for the given poll times. The fault is injected at 10 s and rolled back at 40 s."""
-    victim = Victim(kind="Nodes", name="", nodes=("worker-1", "worker-2"), target=ROLLING_TARGET)
+    victim = Victim(kind="Nodes", name="", nodes=("worker-1", "worker-2"), variant=ROLLING_VARIANT)
     run = SimpleNamespace(
         fault=SeveralAtOnce(),
         observed=Observation(cast("ExperimentContext", None), victim, changes, 10.0),

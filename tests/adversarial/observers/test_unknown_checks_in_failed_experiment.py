@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from evenkeel.audit.expect import Expect
 from evenkeel.chaos.checks.evaluation import evaluate
-from evenkeel.chaos.result import Check, Result, Target
+from evenkeel.chaos.result import Check, RequestResult, Result
 
 
-def evaluate_failed_result(*checks: Check, targets: tuple[Target, ...] = ()) -> Expect:
+def evaluate_failed_result(*checks: Check, request_results: tuple[RequestResult, ...] = ()) -> Expect:
     expect = Expect()
     healthy = "2026-01-01T00:00:00.000Z"  # a cluster that never recovered is a finding of its own
     evaluate(
-        Result(name="pod-kill", verdict="fail", healthy=healthy, checks=list(checks), targets=list(targets)), expect
+        Result(name="pod-kill", verdict="fail", healthy=healthy, checks=list(checks), targets=list(request_results)),
+        expect,
     )
     return expect
 
@@ -25,7 +26,9 @@ def test_unknown_check_is_reported_as_unknown() -> None:
 
 
 def test_unmeasured_target_is_reported_as_unknown() -> None:
-    expect = evaluate_failed_result(targets=(Target(name="app", kind="app", budget_s=1, verdict="unknown"),))
+    expect = evaluate_failed_result(
+        request_results=(RequestResult(name="app", kind="app", budget_s=1, verdict="unknown"),)
+    )
     assert any("app" in reason.text for reason in expect.unknown_reasons)
 
 

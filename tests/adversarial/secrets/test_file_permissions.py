@@ -12,7 +12,7 @@ from typer.testing import CliRunner
 
 from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.cli.report import app
 from evenkeel.cli.suite_runner import audit
 from evenkeel.kube.snapshot import manifests, saved
@@ -49,7 +49,7 @@ def test_run_directory_is_private(run: Path) -> None:
 def test_samples_file_in_an_existing_directory_is_private(tmp_path: Path) -> None:
     with LocalServer() as server:
         file = tmp_path / "run.samples"
-        with Prober(Config(targets=[Target(name="app", url=server.url)], samples=str(file))):
+        with Prober(Config(probes=[Probe(name="app", url=server.url)], samples=str(file))):
             assert open_to_others(file) == []
 
 

@@ -10,32 +10,32 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.dependency_outcomes import Recovery, Response
 from evenkeel.chaos.checks.caller_behavior import Periods, ProbeSamples, recovery, response
-from evenkeel.chaos.history.probe_target import LONG_TIMEOUT, Target
+from evenkeel.chaos.history.probe import LONG_TIMEOUT, Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 
 PERIODS = Periods(baseline=-3, injected=0, in_place=0, released=12, ended=15)
-PROBE = Target(name="cart", url="http://cart/api", kind="app", interval_s=0.1, timeout_s=1, functional=True)
+PROBE = Probe(name="cart", url="http://cart/api", kind="app", interval_s=0.1, timeout_s=1, functional=True)
 Caller = Callable[[float], tuple[float, int]]
 """The latency and the status of a request that is sent at a time."""
 
 
-def probed(caller: Caller, probe: Target = PROBE, until: float = 20) -> list[ProbeSamples]:
+def probed(caller: Caller, probe: Probe = PROBE, until: float = 20) -> list[ProbeSamples]:
     """Return the samples of the probe and of its copy with a long timeout."""
     all_series = []
-    for target in (probe, replace(probe, name="long", kind=LONG_TIMEOUT, interval_s=0.5, timeout_s=10)):
+    for request in (probe, replace(probe, name="long", kind=LONG_TIMEOUT, interval_s=0.5, timeout_s=10)):
         samples = []
-        for number in range(round((until + 3) / target.interval_s)):
-            at = round(number * target.interval_s - 3, 3)
+        for number in range(round((until + 3) / request.interval_s)):
+            at = round(number * request.interval_s - 3, 3)
             latency, status = caller(at) if at >= 0 else (0.01, 200)
             outcome = (
                 ProbeOutcome.TIMEOUT
-                if latency > target.timeout_s
+                if latency > request.timeout_s
                 else ProbeOutcome.OK
                 if status == 200
                 else ProbeOutcome.STATUS
             )
-            samples.append(Sample.of("probe", number, at, at, at + min(latency, target.timeout_s), outcome, status))
-        all_series.append(ProbeSamples(target, samples))
+            samples.append(Sample.of("probe", number, at, at, at + min(latency, request.timeout_s), outcome, status))
+        all_series.append(ProbeSamples(request, samples))
     return all_series
 
 

@@ -16,7 +16,7 @@ from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.history.metrics import ErrorCounts, QueryPeriod, ReadyPods
-from evenkeel.chaos.result import PrometheusObservation, Target
+from evenkeel.chaos.result import PrometheusObservation, RequestResult
 from evenkeel.kube.clusters.cluster import ExternalUrls
 from evenkeel.prometheus.series import Series
 
@@ -168,8 +168,8 @@ def observation(**fields: Any) -> PrometheusObservation:
     )
 
 
-def app_target(longest: float, failed: int) -> Target:
-    return Target(
+def app_target(longest: float, failed: int) -> RequestResult:
+    return RequestResult(
         name="app",
         kind="app",
         budget_s=1,
@@ -181,7 +181,7 @@ def app_target(longest: float, failed: int) -> Target:
     )
 
 
-def check_agreement(observed: PrometheusObservation, probed: Target, healthy: float | None = 12.0) -> Any:
+def check_agreement(observed: PrometheusObservation, probed: RequestResult, healthy: float | None = 12.0) -> Any:
     return agreement([observed], {"errors of the application": "app"}, [probed], healthy)
 
 

@@ -43,8 +43,8 @@ def limits(fault="F-26", replicated=(str(APP),), **asserted):
 
 
 def probe_fails(policy, sent, limits):
-    outage, limit = compute_outage(sent.history.calls, sent.target.interval_s), limits.of_probe(policy, sent.target)
-    verdict = evaluate_outage(sent.target, outage, limit, TIMESTAMP, stops=False, cut_short=False).verdict
+    outage, limit = compute_outage(sent.history.calls, sent.probe.interval_s), limits.of_probe(policy, sent.probe)
+    verdict = evaluate_outage(sent.probe, outage, limit, TIMESTAMP, stops=False, cut_short=False).verdict
     return {"pass": False, "fail": True}[verdict]
 
 
@@ -55,8 +55,8 @@ def locust_fails(policy, sent, limits):
     )
     locust = LocustRun(file="locustfile.py", users=1, timeout_s=2, recording=recording, early_end="")
     limit, period = limits.of_traffic(policy, APP), Period(start=0, end=END, format_timestamp=TIMESTAMP)
-    [target], _ = locust_requests.evaluate(locust, period, limit.seconds, is_lossless=limit.is_lossless)
-    return {"pass": False, "fail": True}[target.verdict]
+    [request], _ = locust_requests.evaluate(locust, period, limit.seconds, is_lossless=limit.is_lossless)
+    return {"pass": False, "fail": True}[request.verdict]
 
 
 @pytest.mark.parametrize("fails", [probe_fails, locust_fails])

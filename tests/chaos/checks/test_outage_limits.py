@@ -15,7 +15,7 @@ from evenkeel.chaos.experiment.conclusion.disruptions import observed_limit
 from evenkeel.chaos.experiment.measuring import service_names
 from evenkeel.chaos.faults.catalogue import all_faults
 from evenkeel.chaos.history.client_limits import ClientLimits
-from evenkeel.chaos.history.probe_target import REFERENCE, Target
+from evenkeel.chaos.history.probe import REFERENCE, Probe
 from evenkeel.kube.snapshot import manifests
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.impact.matrix import estimate_matrix
@@ -69,8 +69,8 @@ def limits(shop: Snapshot, profile: Profile, fault: str, **asserted: Any) -> Cli
     return ClientLimits(fault, frozenset(all_faults()[fault].disruption.stopped_probes), names, **asserted)
 
 
-def probe(application: object = "", service: str = "", kind: str = "app") -> Target:
-    return Target(name=kind, url="", kind=kind, application=str(application), service=service)
+def probe(application: object = "", service: str = "", kind: str = "app") -> Probe:
+    return Probe(name=kind, url="", kind=kind, application=str(application), service=service)
 
 
 def of_clients(profile: Profile, limits: ClientLimits, app: Application) -> list[float | None]:
@@ -124,7 +124,7 @@ def test_the_argument_of_a_test_overrides_the_policy_only_for_its_application(sh
     asserted = limits(shop, profile, "F-01", must_survive=True, max_outage_s=seconds)
     assert of_clients(profile, asserted, CHECKOUT) == [seconds] * 3
     others = probe("Deployment other/web"), probe(kind="api-write"), probe(kind=REFERENCE)
-    assert [asserted.of_probe(profile, target).seconds for target in others] == [9, 5, None]
+    assert [asserted.of_probe(profile, probe).seconds for probe in others] == [9, 5, None]
 
 
 @pytest.mark.parametrize(("fault", "seconds"), [("F-04", 0), ("F-02", 0), ("F-46", 0), ("F-21", 5)])
@@ -166,7 +166,7 @@ def test_only_the_outages_that_a_fault_intends_have_no_limit() -> None:
     profile = policy("budgets: {F-01: {api-read: 2}}")
     stopping = ClientLimits("F-01", frozenset({"app", "api-write"}), {str(CART): {}})
     probes = probe(CART), probe(kind="api-write"), probe(kind="api-read")
-    assert [stopping.of_probe(profile, target).seconds for target in probes] == [None, None, 2]
+    assert [stopping.of_probe(profile, probe).seconds for probe in probes] == [None, None, 2]
 
 
 @pytest.mark.parametrize(("scenario", "seconds"), [(Scenario.ZONE, 20), (Scenario.SPOT, 20), (Scenario.BALANCER, 3)])

@@ -12,7 +12,7 @@ from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, Sample
 from tests.chaos.fake_api import FakeApi
 
@@ -43,8 +43,8 @@ def test_a_partial_outage_lasts_from_its_first_failure_to_its_last(pattern: str,
 
 
 def test_a_partial_outage_meets_the_stop_condition() -> None:
-    target = Target(name="app", kind="app", url="", interval_s=0.1)
-    recording = ProbeRecording(targets=[target], samples={"app": samples("xxxxxxx..." * 4)})
+    probe = Probe(name="app", kind="app", url="", interval_s=0.1)
+    recording = ProbeRecording(probes=[probe], samples={"app": samples("xxxxxxx..." * 4)})
     assert "of the requests to app have failed" in ongoing_outages.exceeded([recording], 3, since=0, now=4.5)
 
 
@@ -54,5 +54,5 @@ def test_a_partial_outage_over_the_limit_fails_the_experiment(api: FakeApi, sett
     api.app_outage_s = 4.0
     api.app_fails = lambda: clock.now() % 0.6 < 0.4
     result = runner.run("pod-kill", replace(settings, policy=str(policy)))
-    assert [target.verdict for target in result.targets if target.name == "app"] == ["fail"], result.reason
+    assert [request.verdict for request in result.targets if request.name == "app"] == ["fail"], result.reason
     assert all(phase.since_injection_s > 3 for phase in result.phases if phase.subject == "app")

@@ -13,7 +13,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import run, runner
 from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.history.record import ExperimentRecord
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, RequestResult, Result, Verdict
 from evenkeel.kube.clusters.nodes.operations import NodeOperations
 from evenkeel.kube.clusters.pressure import ENGINE_OVERHEAD, KERNEL_OVERHEAD, CpuUsage
 from tests.chaos.fake_api import PODS, FakeApi
@@ -85,7 +85,7 @@ def test_a_late_overload_explains_only_a_late_outage(outages: dict[int, int], cp
         Window(start=clock.format_timestamp(at), end=clock.format_timestamp(at + seconds), duration_s=seconds)
         for at, seconds in outages.items()
     ]
-    writes = Target(name="api-write", verdict=FAIL, budget_s=10, outage_windows=windows)
+    writes = RequestResult(name="api-write", verdict=FAIL, budget_s=10, outage_windows=windows)
     assert starvation.cpu_wait_of_fault(readings, 1, [writes], clock) == cpu_wait
 
 
@@ -137,9 +137,9 @@ def test_starvation_explains_only_moderate_delays() -> None:
         Check(name="acknowledged-writes", verdict=FAIL),
     ]
     result.targets = [
-        Target(name="slow", verdict=FAIL, longest_outage_s=2, budget_s=1),
-        Target(name="down", verdict=FAIL, longest_outage_s=50, budget_s=1),
-        Target(name="until-rollback", verdict=FAIL, longest_outage_s=2, budget_s=1, cut_short=True),
+        RequestResult(name="slow", verdict=FAIL, longest_outage_s=2, budget_s=1),
+        RequestResult(name="down", verdict=FAIL, longest_outage_s=50, budget_s=1),
+        RequestResult(name="until-rollback", verdict=FAIL, longest_outage_s=2, budget_s=1, cut_short=True),
     ]
     starvation.account_for(result, STARVED)
     changed = {item.name: item.verdict for item in (*result.checks, *result.targets) if item.verdict != FAIL}
@@ -154,7 +154,7 @@ def test_starvation_explains_only_moderate_delays() -> None:
 def test_starvation_explains_a_long_partial_outage_only_if_the_successes_were_slow(
     latency_s: float, total_outage_s: float, verdict: str
 ) -> None:
-    target = Target(
+    request = RequestResult(
         name="api-write",
         verdict=FAIL,
         budget_s=5,
@@ -163,6 +163,6 @@ def test_starvation_explains_a_long_partial_outage_only_if_the_successes_were_sl
         partial_share=0.5,
         timeline=[Bucket(number / 4, ok=1, failed=1, max_latency_s=latency_s) for number in range(100)],
     )
-    result = Result(name="test", verdict=FAIL, targets=[target])
+    result = Result(name="test", verdict=FAIL, targets=[request])
     starvation.account_for(result, STARVED)
     assert result.targets[0].verdict == verdict

@@ -15,11 +15,11 @@ from evenkeel.chaos.checks.verdict import decide
 from evenkeel.chaos.experiment import run
 from evenkeel.chaos.history import node_replacement
 from evenkeel.chaos.history.record import ExperimentRecord, Stop
-from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Result, Target, Verdict, checked
+from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, RequestResult, Result, Verdict, checked
 
-APP = Target(name="app", kind="app", verdict=PASS, budget_s=5, requests=100, longest_outage_s=1)
+APP = RequestResult(name="app", kind="app", verdict=PASS, budget_s=5, requests=100, longest_outage_s=1)
 TOO_LONG = replace(APP, verdict=FAIL, longest_outage_s=9)
-UNLIMITED = Target(name="reference", verdict=UNKNOWN, requests=100, reason="3 of 100 requests failed")
+UNLIMITED = RequestResult(name="reference", verdict=UNKNOWN, requests=100, reason="3 of 100 requests failed")
 MET = Stop(message="errors: 7", met=True, since_injection_s=2.0)
 NEW_FINDINGS = checked("audits", False, "new findings")
 CALL = DependencyOutcome(
@@ -29,7 +29,7 @@ CALL = DependencyOutcome(
     recovers=Recovery.YES,
     evidence="no packet was hit",
 )
-PASSING = ExperimentRecord(injected=True, proven=True, healthy=True, targets=(APP,))
+PASSING = ExperimentRecord(injected=True, proven=True, healthy=True, request_results=(APP,))
 
 
 def assert_decided(changes: dict[str, Any], verdict: Verdict, reason: str) -> None:
@@ -46,8 +46,8 @@ def test_an_empty_record_does_not_pass() -> None:
     ("changes", "reason"),
     [
         ({}, "within every limit; app: longest outage 1.00 s"),
-        ({"targets": (replace(APP, longest_outage_s=5.02),)}, "no outage is proven to exceed its limit"),
-        ({"targets": (APP, UNLIMITED)}, "within every limit"),
+        ({"request_results": (replace(APP, longest_outage_s=5.02),)}, "no outage is proven to exceed its limit"),
+        ({"request_results": (APP, UNLIMITED)}, "within every limit"),
         ({"checks": (Check(name="note", verdict=FAIL, affects_verdict=False),)}, "within every limit"),
         ({"starvation": "starved"}, "within every limit"),
         ({"dependencies": (CALL,)}, "no caller hangs"),
@@ -60,8 +60,11 @@ def test_a_proven_fault_within_its_limits_passes(changes: dict[str, Any], reason
 @pytest.mark.parametrize(
     ("changes", "reason"),
     [
-        ({"targets": (TOO_LONG,)}, "app: longest outage 9.00 s"),
-        ({"targets": (TOO_LONG,), "problems": ("the prober ended",), "starvation": "starved"}, "app: longest outage"),
+        ({"request_results": (TOO_LONG,)}, "app: longest outage 9.00 s"),
+        (
+            {"request_results": (TOO_LONG,), "problems": ("the prober ended",), "starvation": "starved"},
+            "app: longest outage",
+        ),
         ({"checks": (checked("data", False, "a write was lost"),)}, "data: a write was lost"),
         ({"healthy": False}, "not healthy again"),
         ({"healthy": False, "problems": ("timed out",)}, "timed out"),
@@ -77,7 +80,7 @@ def test_what_was_seen_to_go_wrong_fails(changes: dict[str, Any], reason: str) -
     [
         ({"refusals": ("not permitted", "not healthy")}, "not permitted; not healthy"),
         ({"injected": False, "problems": ("no victim",)}, "no victim"),
-        ({"proven": False, "targets": (TOO_LONG,)}, "the fault is not proven to have happened"),
+        ({"proven": False, "request_results": (TOO_LONG,)}, "the fault is not proven to have happened"),
         ({"proven": False, "dependencies": (CALL, CALL)}, "the fault is not proven to have happened; no packet"),
         ({"problems": ("not undone",)}, "not undone"),
         ({"problems": ("not undone",), "starvation": "starved"}, "starved; not undone"),
@@ -85,12 +88,15 @@ def test_what_was_seen_to_go_wrong_fails(changes: dict[str, Any], reason: str) -
         ({"healthy": False, "interrupted": True, "problems": ("interrupted",)}, "interrupted"),
         ({"healthy": False, "lost_access": True, "problems": ("not measured",)}, "not measured"),
         ({"checks": (checked("data", None, "not read back"),)}, "data: not read back"),
-        ({"targets": (replace(APP, verdict=UNKNOWN, reason="a gap"),)}, "app: a gap"),
-        ({"targets": (APP, replace(UNLIMITED, requests=0, reason="was not measured"))}, "reference: was not measured"),
+        ({"request_results": (replace(APP, verdict=UNKNOWN, reason="a gap"),)}, "app: a gap"),
+        (
+            {"request_results": (APP, replace(UNLIMITED, requests=0, reason="was not measured"))},
+            "reference: was not measured",
+        ),
         ({"hit_unprobed": True}, "the fault hit an application that was not probed"),
         ({"unmeasured": ("Deployment shop/web",)}, "no request was sent to Deployment shop/web"),
-        ({"targets": (UNLIMITED,)}, "no target had a recovery objective"),
-        ({"targets": ()}, "nothing was measured"),
+        ({"request_results": (UNLIMITED,)}, "no target had a recovery objective"),
+        ({"request_results": ()}, "nothing was measured"),
     ],
 )
 def test_what_was_not_proven_or_not_measured_is_unknown(changes: dict[str, Any], reason: str) -> None:
@@ -108,7 +114,7 @@ def test_a_fault_that_the_cluster_cannot_have_is_not_applicable_even_if_it_is_re
         ({"stop": replace(MET, since_injection_s=0.0)}, FAIL, "stopped 0.0 s after"),
         ({"stop": MET, "proven": False}, FAIL, "stopped 2.0 s after"),
         ({"stop": replace(MET, met=False)}, UNKNOWN, "stopped 2.0 s after"),
-        ({"stop": replace(MET, met=False), "targets": (TOO_LONG,)}, FAIL, "stopped 2.0 s after"),
+        ({"stop": replace(MET, met=False), "request_results": (TOO_LONG,)}, FAIL, "stopped 2.0 s after"),
         ({"stop": replace(MET, since_injection_s=None), "injected": False}, UNKNOWN, "stopped before the injection"),
     ],
 )
@@ -142,7 +148,7 @@ def attempt(record: ExperimentRecord, *blast_radius: str) -> tuple[Conclusion, b
     ("second", "verdict", "note"),
     [
         (attempt(PASSING), PASS, "first-attempt"),
-        (attempt(replace(PASSING, targets=(TOO_LONG,)), "shop/web"), FAIL, "first-attempt"),
+        (attempt(replace(PASSING, request_results=(TOO_LONG,)), "shop/web"), FAIL, "first-attempt"),
         (attempt(PASSING, "shop/web"), UNKNOWN, "retry"),
         (attempt(ExperimentRecord()), UNKNOWN, "retry"),
     ],
@@ -150,7 +156,7 @@ def attempt(record: ExperimentRecord, *blast_radius: str) -> tuple[Conclusion, b
 def test_a_starved_experiment_is_repeated_and_audited_once(
     monkeypatch: pytest.MonkeyPatch, second: tuple[Conclusion, bool], verdict: Verdict, note: str
 ) -> None:
-    starved = replace(PASSING, starvation="starved", targets=(replace(APP, verdict=UNKNOWN),))
+    starved = replace(PASSING, starvation="starved", request_results=(replace(APP, verdict=UNKNOWN),))
     monkeypatch.setattr(run, "_attempt", Mock(side_effect=[(*attempt(starved), None), (*second, None)]))
     audits = Mock(after=lambda *_: checked("audits", True, "nothing new"))
     result = run.run(Mock(), Mock(), Mock(), audits=audits)

@@ -19,7 +19,7 @@ from evenkeel.chaos.clients.probes import probes
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.calls import Call
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.safety import safety_session
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
@@ -59,8 +59,8 @@ def rig(request, tmp_path):
             api, *_ = map(request.getfixturevalue, ("api", "kubelet", "state"))
             cluster = KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake")
             stack.callback(safety_session.end, cluster)
-            target = Target(name="get", url=shop.url, interval_s=0.1, outside=request.param == "outside probes")
-            client = probes.patient(ExperimentContext(cluster, Rest.for_cluster(cluster), ()), [target])
+            probe = Probe(name="get", url=shop.url, interval_s=0.1, outside=request.param == "outside probes")
+            client = probes.patient(ExperimentContext(cluster, Rest.for_cluster(cluster), ()), [probe])
         yield Rig(client, partial(setattr, shop, "failing", "/"))
 
 

@@ -95,7 +95,7 @@ def test_every_fault_hits_what_it_is_aimed_at_or_rejects_that_kind(
                 with pytest.raises(ValueError, match="can't be aimed"):
                     open_run(settings, fault.id, on)
                 continue
-            for target in fault.targets:
+            for target in fault.variants:
                 with suppress(NoVictimError):
                     victim = fault.select(open_run(settings, fault.id, on, target).context, target)
                     assert not nodes or victim.nodes == nodes, (fault.id, target)
@@ -185,7 +185,7 @@ def test_an_unknown_operator_is_healthy_only_with_all_its_pods(api: FakeApi, set
             "evenkeel.dev/state": "replicated"
         }
     found = aiming.arguments(
-        *runner.find_experiment("pod-kill"), settings, on="pod/shop/db-1", app=None, target="", run_names_app=False
+        *runner.find_experiment("pod-kill"), settings, on="pod/shop/db-1", app=None, variant="", run_names_app=False
     )
     run = open_run(replace(settings, **found), "pod-kill", found["on"])
     assert (refused_objects(run), run.context.health_problems()) == ([], [])
@@ -222,7 +222,7 @@ def test_only_faults_that_do_not_use_the_default_application_go_without_it(setti
 
 
 def test_a_zone_outage_hits_the_busiest_zone_by_default(settings: Settings) -> None:
-    assert aiming.with_default_target(*runner.find_experiment("zone-outage"), settings).target == "follower"
+    assert aiming.with_default_variant(*runner.find_experiment("zone-outage"), settings).variant == "follower"
 
 
 def test_a_plan_aims_at_all_workloads_of_a_fault(settings: Settings) -> None:
@@ -258,5 +258,5 @@ def test_a_drain_that_no_budget_held_is_not_proven_blocked(settings: Settings) -
     victim = selection.select(context, fault)
     before = fault.evidence(context, victim)
     fault.inject(context, victim)
-    attempt = fault.retried_targets["blocked"](context, victim)
+    attempt = fault.retried_variants["blocked"](context, victim)
     assert not fault.verify(victim, before, {**fault.evidence(context, victim), **attempt})

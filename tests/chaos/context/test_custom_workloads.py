@@ -99,7 +99,7 @@ def test_the_service_of_a_role_is_probed_and_loses_a_pod_of_that_role(
     add_database(api)
     database = named_by(context, service)
     assert fault("F-01").select(database, "kill").name == pod
-    [probe] = routes.default_targets(context.rest, database.applications, [routes.SERVICE])
+    [probe] = routes.default_probes(context.rest, database.applications, [routes.SERVICE])
     assert (probe.application, probe.service) == ("Cluster reference/db", f"reference/{service}")
 
 

@@ -74,7 +74,7 @@ def test_a_pod_with_the_same_labels_is_neither_hit_nor_counted(
     for listed in api.list_objects(PODS):
         listed["status"]["podIP"] = "127.0.0.1"
     experiment, fault = runner.find_experiment("pod-kill")
-    assert fault.select(context, experiment.target).names == ("web-0",)
+    assert fault.select(context, experiment.variant).names == ("web-0",)
     assert context.ready_count(WEB) == len(OWN)
     assert sorted(caller.name for caller in caller_pods(context, WEB)) == OWN
     sample = sampler.sample_workload(context.rest, sampler.SampledDeployment(namespace="reference", deployment="web"))

@@ -56,7 +56,7 @@ def add_pod(api: FakeApi, name: str, owner: str = "", namespace: str = "referenc
 
 
 def aimed(settings: Settings, on: PodSelector, fault: str = "pod-kill", app: str | None = None) -> ExperimentRun:
-    found = aiming.arguments(*runner.find_experiment(fault), settings, on=on, app=app, target="", run_names_app=False)
+    found = aiming.arguments(*runner.find_experiment(fault), settings, on=on, app=app, variant="", run_names_app=False)
     return open_run(replace(settings, **found), fault, found["on"])
 
 

@@ -16,12 +16,12 @@ from tests.chaos.fake_api import FakeApi
 pytestmark = pytest.mark.integration(simulated=True)
 
 
-EXPERIMENT_TARGETS = [
-    (catalogue.name_of(fault), target) for fault in catalogue.all_faults().values() for target in fault.targets
+EXPERIMENT_VARIANTS = [
+    (catalogue.name_of(fault), target) for fault in catalogue.all_faults().values() for target in fault.variants
 ]
 
 
-@pytest.mark.parametrize(("name", "target"), EXPERIMENT_TARGETS, ids=lambda value: value)
+@pytest.mark.parametrize(("name", "target"), EXPERIMENT_VARIANTS, ids=lambda value: value)
 def test_dry_run_changes_nothing_and_gives_a_plan_or_a_refusal(
     api: FakeApi, settings: Settings, name: str, target: str
 ) -> None:

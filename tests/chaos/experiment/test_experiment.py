@@ -56,7 +56,7 @@ def test_verified_fault_within_its_limits_passes_and_leaves_nothing_behind(api: 
     assert (last.kind, last.what) == ("recovered", "as many replicas are Ready as before")
     assert {t.name for t in result.targets} == {"api-read", "api-read-reused", "api-write", "app", "app-reused"}
     assert all(t.requests and t.failed == 0 and t.timeline for t in result.targets)
-    requests = {target.name: target.requests for target in result.targets}
+    requests = {request.name: request.requests for request in result.targets}
     assert requests["app"] > max(10, 4 * requests["api-read"]), "a killed pod is no reason to load the API server"
     assert {c.name: c.verdict for c in result.checks} == {"acknowledged-writes": "pass", "replacement-ready": "pass"}
     assert is_cleaned_up(api, settings)
@@ -140,7 +140,7 @@ def test_fault_is_not_injected_without_a_baseline_after_setup(
 
 def test_app_rate_limits_the_probes_of_the_application(api: FakeApi, settings: Settings) -> None:
     result = runner.run("pod-kill", msgspec.structs.replace(settings, app_rate=5))
-    requests = {target.name: target.requests for target in result.targets}
+    requests = {request.name: request.requests for request in result.targets}
     assert result.verdict == "pass", result.reason
     assert 0 < requests["app"] < 3 * requests["api-read"]  # by default there are eight times as many
 
@@ -280,5 +280,5 @@ def test_pod_fault_does_not_import_the_official_kubernetes_client(api: FakeApi, 
         run.wait_for_injection()
     finally:
         run.close()
-    assert "evenkeel.chaos.history.probe_target" in run.output, "the interpreter lists its imports"
+    assert "evenkeel.chaos.history.probe" in run.output, "the interpreter lists its imports"
     assert "kubernetes.client" not in run.output

@@ -46,7 +46,7 @@ def test_a_token_that_is_revoked_during_the_fault_is_replaced(api: FakeApi, sett
     result = runner.run("pod-kill", settings)
     assert result.verdict != "fail", result.reason  # the refresh leaves a gap, which a busy machine widens
     assert result.healthy
-    assert all(target.failed == 0 and "not measured" not in target.reason for target in result.targets)
+    assert all(request.failed == 0 and "not measured" not in request.reason for request in result.targets)
     assert len(plugin.runs) <= 4
 
 
@@ -90,7 +90,7 @@ def test_a_token_that_stays_expired_is_not_an_outage(
     assert result.verdict == "unknown", result.reason
     assert result.reason.startswith("not measured for")
     assert ("exec plugin" if plugin_fails else "401") in result.reason
-    assert {(target.verdict, target.failed) for target in result.targets if target.kind.startswith("api")} == {
+    assert {(request.verdict, request.failed) for request in result.targets if request.kind.startswith("api")} == {
         ("unknown", 0)
     }
     assert "fail" not in {check.verdict for check in result.checks}

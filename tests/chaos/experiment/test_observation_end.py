@@ -73,7 +73,7 @@ def test_failing_probes_are_observed_for_a_limited_time_after_the_cluster_has_re
 ) -> None:
     experiment = Experiment(
         fault="F-04",
-        target="worker",
+        variant="worker",
         observe_s=(8, MAX_S),
         respond_within_s=respond_within_s,
         watch_outage_s=watch_outage_s,
@@ -84,7 +84,7 @@ def test_failing_probes_are_observed_for_a_limited_time_after_the_cluster_has_re
 
 
 def test_the_users_traffic_is_watched_anew_after_the_probes_have_failed_again(monkeypatch: pytest.MonkeyPatch) -> None:
-    experiment = Experiment(fault="F-04", target="worker", observe_s=(8, MAX_S))
+    experiment = Experiment(fault="F-04", variant="worker", observe_s=(8, MAX_S))
     traffic = SimpleNamespace(is_conclusive=lambda injected, recovered: clock.now() - recovered >= 10)
     seconds, _ = observe(monkeypatch, experiment, cluster_s=20, clients_s=20, relapse_s=(25, 40), traffic=traffic)
     assert seconds == pytest.approx(50, abs=3 * recovery.POLL_S)

@@ -12,7 +12,7 @@ from evenkeel.chaos.checks.audits import AuditSummary, FindingKey
 from evenkeel.chaos.experiment.audits import Audits
 from evenkeel.chaos.history.outside_changes import REPLICAS, SPEC, Scaling, between
 from evenkeel.chaos.history.record import ExperimentRecord, Influence, Interference
-from evenkeel.chaos.result import FAIL, Target, checked
+from evenkeel.chaos.result import FAIL, RequestResult, checked
 from evenkeel.kube.merging import undone
 
 
@@ -43,7 +43,7 @@ def test_a_change_is_attributed_to_its_field_manager(replicas: int, manager: str
     [
         ({}, "pass pass unknown"),
         ({"healthy": False}, "unknown unknown unknown"),
-        ({"targets": (Target(name="app", verdict=FAIL, budget_s=0),)}, "fail unknown unknown"),
+        ({"request_results": (RequestResult(name="app", verdict=FAIL, budget_s=0),)}, "fail unknown unknown"),
         ({"checks": (checked(DATA_CHECK_NAME, False, "lost"),)}, "fail fail fail"),
     ],
 )

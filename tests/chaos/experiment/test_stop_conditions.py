@@ -16,7 +16,7 @@ from evenkeel.chaos.checks import ongoing_outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.steps import unaccepted_outage
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.result import Result, parse_timestamp
 from evenkeel.chaos.result_text import result_text
@@ -85,7 +85,7 @@ def test_an_outage_below_the_limit_is_observed_to_its_end(api: FakeApi, settings
     result = runner.run("pod-kill", replace(settings, stop_after_outage=30))
     assert result.proof.proven, result.reason
     assert not result.stop_reason
-    assert not any(target.cut_short for target in result.targets)
+    assert not any(request.cut_short for request in result.targets)
 
 
 def test_losing_prometheus_stops_the_fault(api: FakeApi, settings: Settings) -> None:
@@ -172,7 +172,7 @@ def test_a_change_in_flight_is_completed_and_no_other_begins() -> None:
 def recording(good_s: int, failing_s: int) -> ProbeRecording:
     outcomes = [ProbeOutcome.OK] * good_s * 10 + [ProbeOutcome.TIMEOUT] * failing_s * 10
     samples = [Sample.of("probe", n, n / 10, n / 10, n / 10 + 0.01, outcome) for n, outcome in enumerate(outcomes)]
-    return ProbeRecording(targets=[Target(name="app", kind="app", url="", interval_s=0.1)], samples={"app": samples})
+    return ProbeRecording(probes=[Probe(name="app", kind="app", url="", interval_s=0.1)], samples={"app": samples})
 
 
 def test_silent_probes_stop_the_fault_once_the_outage_may_be_over_the_limit() -> None:

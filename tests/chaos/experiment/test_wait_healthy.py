@@ -17,7 +17,7 @@ from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, Sample
 from evenkeel.chaos.result import Check
 from evenkeel.kube.objects.policy import PodDisruptionBudget
@@ -39,7 +39,7 @@ class FakeRun:
         self.failed = failed
         self.context = SimpleNamespace(health_problems=self._health_problems, terminating_pods=list)
         self.prober: Any = SimpleNamespace(recording=self._recording, ended_early="")
-        self.experiment = Experiment(fault="F-01", target="kill", healthy_within_s=60.0)
+        self.experiment = Experiment(fault="F-01", variant="kill", healthy_within_s=60.0)
         self.times = FaultTimes()
         self.is_ending_early = False
         self.tests_control_plane = False
@@ -53,9 +53,9 @@ class FakeRun:
         return ["reported late"] if self.late[0] <= clock.now() < self.late[1] else []
 
     def _recording(self) -> ProbeRecording:
-        targets = [Target(name=name, kind=kind, url="") for name, kind in KINDS.items()]
+        probes = [Probe(name=name, kind=kind, url="") for name, kind in KINDS.items()]
         return ProbeRecording(
-            targets=targets, samples={name: [*self._failed(name), *self._succeeded()] for name in KINDS}
+            probes=probes, samples={name: [*self._failed(name), *self._succeeded()] for name in KINDS}
         )
 
     def _failed(self, name: str) -> list[Sample]:

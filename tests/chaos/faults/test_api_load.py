@@ -17,7 +17,7 @@ from evenkeel.chaos.faults.files.custom import Custom
 CONTROL_PLANE_PACKAGES = ("control_plane", "etcd")
 OTHER_CONTROL_PLANE_FAULTS = ("F-09", "F-17", "F-20", "F-22", "F-29", "F-30")
 THEIR_WORKER_TARGETS = (("F-17", "worker"), ("F-29", "rolling"))
-EXPERIMENTS = [(fault.id, target) for fault in catalogue.all_faults().values() for target in fault.targets]
+EXPERIMENTS = [(fault.id, target) for fault in catalogue.all_faults().values() for target in fault.variants]
 
 
 def is_about_the_control_plane(fault_id: str, target: str) -> bool:
@@ -28,7 +28,7 @@ def is_about_the_control_plane(fault_id: str, target: str) -> bool:
 
 def api_probes_per_second(settings: Settings, fault_id: str, target: str) -> float:
     experiment, fault = runner.find_experiment(fault_id, target)
-    probed = cluster_probes.targets(preparation.open_run(experiment, settings, fault))
+    probed = cluster_probes.probes(preparation.open_run(experiment, settings, fault))
     return sum(1 / probe.interval_s for probe in probed if probe.kind.startswith("api-"))
 
 
@@ -51,4 +51,4 @@ def test_a_users_experiment_tests_the_control_plane_if_it_may_hit_it(
     fault = Custom(
         {"title": "theirs", "method": [{"type": "action", "provider": {"type": "python", **provider}}]}, Path()
     )
-    assert ("file" in fault.control_plane_targets) == may_hit_it
+    assert ("file" in fault.control_plane_variants) == may_hit_it

@@ -12,7 +12,7 @@ from evenkeel.chaos.faults.victim import Victim
 from tests.chaos.fake_api import FakeApi
 
 APPLICATION_FAULTS = [
-    (fault.id, target) for fault in catalogue.all_faults().values() for target in fault.application_targets
+    (fault.id, target) for fault in catalogue.all_faults().values() for target in fault.application_variants
 ]
 ELSEWHERE = Victim("Zone", "empty", nodes=("a-node-without-pods",))
 
@@ -22,7 +22,7 @@ def test_every_fault_on_workers_or_on_the_application_tests_the_application() ->
     on_workers = {
         (fault.id, target)
         for fault in catalogue.all_faults().values()
-        for target, meaning in fault.targets.items()
+        for target, meaning in fault.variants.items()
         if any(word in f"{fault.title} {meaning}" for word in ("worker", "application", "power of a zone"))
     }
     assert {experiment for experiment in on_workers if experiment[0] not in on_other_pods} <= set(APPLICATION_FAULTS)

@@ -30,7 +30,7 @@ def test_impairment_is_verified_by_packet_counters(after: Mapping[str, int], pro
 
 
 def test_every_target_has_its_impairment() -> None:
-    assert set(BadLink.targets) == set(IMPAIRMENTS)
+    assert set(BadLink.variants) == set(IMPAIRMENTS)
 
 
 def sample(n: int, *, ok: bool = True, latency_s: float = 0.01) -> Sample:

@@ -9,14 +9,14 @@ import pytest
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.fault import Evidence
-from evenkeel.chaos.faults.nodes.clock_skew import SKEW_BY_TARGET, ClockSkew, check_no_takeover
+from evenkeel.chaos.faults.nodes.clock_skew import SKEW_BY_VARIANT, ClockSkew, check_no_takeover
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import Change
 from evenkeel.chaos.safety.rollback import resolve
 from evenkeel.kube.clusters.cluster import Cluster
 from tests.chaos.faults.observations import observation_of
 
-LEADER = Victim(kind="Process", name="kube-controller-manager", nodes=("master-1",), target="leader-ahead")
+LEADER = Victim(kind="Process", name="kube-controller-manager", nodes=("master-1",), variant="leader-ahead")
 
 
 def renewal_offset(seconds: int, holder: str = "master-1_a") -> Evidence:
@@ -39,7 +39,7 @@ def test_skew_is_verified_by_the_renew_time_of_the_lease(before: Evidence, after
 
 
 def test_every_target_has_its_skew() -> None:
-    assert set(ClockSkew.targets) == set(SKEW_BY_TARGET)
+    assert set(ClockSkew.variants) == set(SKEW_BY_VARIANT)
 
 
 def test_a_takeover_for_a_wrong_clock_alone_is_a_failure() -> None:

@@ -23,4 +23,4 @@ def test_the_victim_is_the_container_that_kubectl_uses(
     pod["status"]["containerStatuses"] = [{"name": name, "containerID": f"cri://{name}"} for name in sorted(names)]
     experiment, fault = runner.find_experiment("container-kill")
     context = preparation.open_run(experiment, settings, fault).context
-    assert fault.select(context, experiment.target).container == killed
+    assert fault.select(context, experiment.variant).container == killed

@@ -22,7 +22,7 @@ from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.history import EdgeEvents, Probes
 from evenkeel.chaos.history.sample import ProbeRecording
-from evenkeel.chaos.result import Result, Target, Verdict
+from evenkeel.chaos.result import RequestResult, Result, Verdict
 from evenkeel.kube.clusters.nodes.pod_filter import Destination
 from tests.chaos.checks.test_caller_behavior import PROBE, Caller, during, probed
 from tests.chaos.fake_api import PODS, TEMPLATE, FakeApi
@@ -118,12 +118,12 @@ def test_a_dependency_without_an_address_is_refused(api: FakeApi, settings: Sett
         selected(settings, EDGE)
 
 
-def concluded(run: ExperimentRun, caller: Caller, *traffic: Target, leak: str = "", **observed: Any) -> Result:
+def concluded(run: ExperimentRun, caller: Caller, *traffic: RequestResult, leak: str = "", **observed: Any) -> Result:
     run.problems = [leak] if leak else []
     run.times = FaultTimes(injected=0, injection_finished=0, rollback_started=15, rollback_finished=15)
     probes = probed(caller, replace(PROBE, application="Deployment reference/web"), until=50)
-    samples = {series.target.name: list(series.samples) for series in probes}
-    recording = ProbeRecording(targets=[series.target for series in probes], samples=samples)
+    samples = {series.probe.name: list(series.samples) for series in probes}
+    recording = ProbeRecording(probes=[series.probe for series in probes], samples=samples)
     observations = [EdgeObservation(**{"hit_packets": 9, "reconnected": True} | observed)] * len(run.victim.edges)
     history = replace(
         collection.of_block(run),
@@ -176,7 +176,7 @@ def test_a_dependency_is_not_soft_if_requests_of_the_locustfile_failed_while_it_
     run = selected(settings, *[EDGE, "reference/web=192.0.2.9:80"][:edge_count])
     windows = [Window(start="", end="", duration_s=9, failed=failed_in_fault)] if failed_in_fault else []
     timeline = [Bucket(-1, 0, failed - failed_in_fault), Bucket(1, 0, failed_in_fault)]
-    buy = Target(
+    buy = RequestResult(
         name="GET buy",
         kind="traffic",
         verdict=Verdict.UNKNOWN,

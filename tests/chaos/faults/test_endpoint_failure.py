@@ -18,7 +18,7 @@ from evenkeel.chaos.history.observer import Change
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from tests.chaos.faults.observations import observation_of, required_steps
 
-VICTIM = Victim(kind="Pod", name="web-1", namespace="shop", target="refuses")
+VICTIM = Victim(kind="Pod", name="web-1", namespace="shop", variant="refuses")
 INJECTED = 10.0
 
 

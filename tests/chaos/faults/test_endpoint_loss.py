@@ -102,7 +102,7 @@ def test_poll_in_flight_at_the_injection_is_ignored() -> None:
 
 def test_endpoints_recover_when_the_list_is_complete_after_a_removal() -> None:
 
-    victim = Victim(kind="Service", name="endpoints", namespace=NAMESPACE, target="deleted")
+    victim = Victim(kind="Service", name="endpoints", namespace=NAMESPACE, variant="deleted")
     history = changes((ALL_PODS, ""), ("bc", ""), ("bc", ""), (ALL_PODS, ""))
     assert required_steps(EndpointLoss(), observation_of(history, 0.5, victim)) == {"left": 0.5, "complete": 2.0}
     assert required_steps(EndpointLoss(), observation_of(history[:3], 0.5, victim)) == {"left": 0.5, "complete": None}

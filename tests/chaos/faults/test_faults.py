@@ -27,7 +27,7 @@ def test_every_fault_is_found_by_its_id_and_says_what_it_needs() -> None:
     for id_, fault in catalogue.all_faults().items():
         assert fault.id == id_
         assert fault.title
-        assert fault.targets
+        assert fault.variants
         assert catalogue.description(fault)
 
 

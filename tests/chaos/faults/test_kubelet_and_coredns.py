@@ -18,7 +18,7 @@ from evenkeel.chaos.faults import pod_deletion, pod_dns
 from evenkeel.chaos.faults.network.coredns_kill import SELECTOR, CorednsKill
 from evenkeel.chaos.faults.nodes import kubelet_stop
 from evenkeel.chaos.faults.nodes.kubelet_stop import KubeletStop
-from evenkeel.chaos.faults.observers import probe_targets
+from evenkeel.chaos.faults.observers import further_probes
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import AppPod
 from evenkeel.kube.clusters.cluster import Cluster
@@ -77,7 +77,7 @@ def test_stopping_the_kubelet_of_the_applications_node_needs_a_request_that_meas
 ) -> None:
     run = SimpleNamespace(
         fault=KubeletStop(),
-        experiment=SimpleNamespace(target="kubelet"),
+        experiment=SimpleNamespace(variant="kubelet"),
         context=SimpleNamespace(on=on, app_namespace="shop"),
     )
     assert selection.hits_application(cast(ExperimentRun, run), KUBELET) is expected
@@ -147,7 +147,7 @@ def test_coredns_kill_has_no_victim_when_dns_cannot_be_probed(monkeypatch: pytes
     monkeypatch.setattr(pod_deletion, "system_pods", lambda context, selector: [pod("dns-1", "u1")])
     with pytest.raises(NoVictimError, match=r"inside the cluster: Deployment shop/web does not serve the /dial"):
         CorednsKill().select(dns_context(error_response("404 page not found", 404)), "all")
-    assert probe_targets(CorednsKill().observers, dns_context(error_response("404 page not found", 404))) == []
+    assert further_probes(CorednsKill().observers, dns_context(error_response("404 page not found", 404))) == []
 
 
 def test_target_all_takes_every_dns_pod_and_target_one_only_the_first(monkeypatch: pytest.MonkeyPatch) -> None:

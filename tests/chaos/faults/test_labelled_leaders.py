@@ -11,7 +11,7 @@ import pytest
 
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.context.labelled_system import TARGET
+from evenkeel.chaos.context.labelled_system import VARIANT
 from evenkeel.chaos.faults.systems import leader_node_failure, stateful
 from evenkeel.chaos.faults.systems.members_kill import MembersKill
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
@@ -37,7 +37,7 @@ def context(cluster: KubeconfigCluster) -> ExperimentContext:
     rest = Rest.for_cluster(cluster)
     namespace = f"shop-{secrets.token_hex(3)}"
     rest.post("/api/v1/namespaces", {"metadata": {"name": namespace}})
-    return ExperimentContext(cluster, rest, [Application("Deployment", namespace, "web")], target=TARGET)
+    return ExperimentContext(cluster, rest, [Application("Deployment", namespace, "web")], variant=VARIANT)
 
 
 def add_pod(
@@ -84,12 +84,12 @@ def test_leader_and_members_are_found_and_a_successor_is_seen(
     add_pod(context, "backup", members, kind="Job")
     context.leader_selector = selector
     assert stateful.why_not_applicable(context) == ""
-    assert stateful.select_leader(context, TARGET).name == "db-1"
-    assert MembersKill().select(context, TARGET).names == ("db-0", "db-1")
+    assert stateful.select_leader(context, VARIANT).name == "db-1"
+    assert MembersKill().select(context, VARIANT).names == ("db-0", "db-1")
     relabel(context, "db-1", dict.fromkeys(leader))
-    assert stateful.target_system(context).leader() == ""
+    assert stateful.victim_system(context).leader() == ""
     relabel(context, "db-0", leader)
-    assert stateful.target_system(context).leader() == "db-0"
+    assert stateful.victim_system(context).leader() == "db-0"
 
 
 def test_without_a_known_label_the_reason_names_the_option(context: ExperimentContext) -> None:
@@ -102,12 +102,12 @@ def test_one_of_two_databases_is_never_guessed(context: ExperimentContext) -> No
     add_pod(context, "other-1", CNPG | CNPG_PRIMARY | {"cnpg.io/cluster": "other"})
     assert "are leaders (db-1, other-1)" in stateful.why_not_applicable(context)
     context.leader_selector = "cnpg.io/cluster=other,cnpg.io/instanceRole=primary"
-    assert stateful.select_leader(context, TARGET).name == "other-1"
+    assert stateful.select_leader(context, VARIANT).name == "other-1"
 
 
 def test_a_member_whose_pod_is_gone_has_not_returned(context: ExperimentContext) -> None:
     add_database(context, CNPG, CNPG_PRIMARY)
-    victim = stateful.select_leader(context, TARGET)
+    victim = stateful.select_leader(context, VARIANT)
     [whole] = leader_node_failure.check_members_rejoin(context, victim, limit_s=0.01)
     context.rest.delete(resource_path("pods", context.app_namespace, victim.name))
     [incomplete] = leader_node_failure.check_members_rejoin(context, victim, limit_s=0.01)
@@ -116,13 +116,13 @@ def test_a_member_whose_pod_is_gone_has_not_returned(context: ExperimentContext)
 
 def test_stale_label_does_not_hide_a_takeover_but_fails_if_it_stays(context: ExperimentContext) -> None:
     add_database(context, CNPG, CNPG_PRIMARY)
-    victim = stateful.select_leader(context, TARGET)
+    victim = stateful.select_leader(context, VARIANT)
 
     def verdicts() -> list[str]:
         return [check.verdict for check in stateful.check_one_labelled_leader(context, victim, limit_s=0.01)]
 
     relabel(context, "db-0", CNPG_PRIMARY)
-    assert (stateful.target_system(context).leader(), verdicts()) == ("db-0", ["fail"])
+    assert (stateful.victim_system(context).leader(), verdicts()) == ("db-0", ["fail"])
     relabel(context, "db-1", dict.fromkeys(CNPG_PRIMARY))
     assert verdicts() == ["pass"]
     context.rest.delete(resource_path("pods", context.app_namespace, "db-1"))
@@ -136,11 +136,11 @@ def test_budget_of_the_leader_alone_does_not_refuse_its_failure(
     add_database(context, CNPG, CNPG_PRIMARY)
     budget = {"metadata": {"name": "db"}, "spec": {"maxUnavailable": 0, "selector": {"matchLabels": selected}}}
     context.rest.post(resource_path("policy/v1/poddisruptionbudgets", context.app_namespace), budget)
-    assert bool(stateful.require_majority(context, stateful.select_leader(context, TARGET))) is refused
+    assert bool(stateful.require_majority(context, stateful.select_leader(context, VARIANT))) is refused
 
 
 def test_leader_is_not_hit_while_another_member_is_down(context: ExperimentContext) -> None:
     add_database(context, CNPG, CNPG_PRIMARY)
     add_pod(context, "db-2", CNPG, ready=False)
-    [refusal] = stateful.require_majority(context, stateful.select_leader(context, TARGET))
+    [refusal] = stateful.require_majority(context, stateful.select_leader(context, VARIANT))
     assert "only 1 of 3 members" in refusal.observed

@@ -31,5 +31,5 @@ def test_one_failed_request_fails_the_rollout_of_a_replicated_service(server, de
             deploy("Deployment"), profile="managed", policy=str(policy), app_url=f"http://127.0.0.1:{port}/"
         )
         result = runner.run("rolling-update", settings)
-    failed = [(target.failed, target.reason) for target in result.targets if target.verdict == "fail"]
+    failed = [(request.failed, request.reason) for request in result.targets if request.verdict == "fail"]
     assert (result.verdict, failed) == ("fail", [(1, LOSSLESS_ROLLOUT)]), result.reason

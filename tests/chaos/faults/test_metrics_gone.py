@@ -14,8 +14,8 @@ from evenkeel.chaos.faults.pods import autoscaled, metrics_gone
 from evenkeel.chaos.faults.pods.autoscaled import ScalingState
 from evenkeel.chaos.faults.pods.metrics_gone import (
     METRICS_API_SERVICE,
-    METRICS_SERVER_TARGET,
-    PROMETHEUS_TARGET,
+    METRICS_SERVER_VARIANT,
+    PROMETHEUS_VARIANT,
     MetricsGone,
     check_nothing_changed,
 )
@@ -28,7 +28,7 @@ from tests.chaos.faults.observations import CONTROL_PLANE_NODE, observation_of, 
 
 FAULT = MetricsGone()
 VICTIM = Victim(
-    kind="Deployment", name="metrics-server", namespace="kube-system", target=METRICS_SERVER_TARGET, tag="scaled-1"
+    kind="Deployment", name="metrics-server", namespace="kube-system", variant=METRICS_SERVER_VARIANT, tag="scaled-1"
 )
 
 
@@ -90,9 +90,9 @@ def test_injection_is_verified_only_while_the_victim_is_gone_and_not_replaced(af
 
 
 def test_only_prometheus_needs_more_than_the_api() -> None:
-    assert (FAULT.requirements.capabilities, FAULT.requirements.target_capabilities) == (
+    assert (FAULT.requirements.capabilities, FAULT.requirements.variant_capabilities) == (
         frozenset(),
-        {PROMETHEUS_TARGET: frozenset({Capability.MONITORING})},
+        {PROMETHEUS_VARIANT: frozenset({Capability.MONITORING})},
     )
 
 
@@ -148,7 +148,7 @@ def context(api: FakeRest, prometheus: str | None = None) -> ExperimentContext:
 
 
 def test_metrics_deployment_is_found_through_its_service() -> None:
-    victim = FAULT.select(context(FakeRest(available=["True"])), METRICS_SERVER_TARGET)
+    victim = FAULT.select(context(FakeRest(available=["True"])), METRICS_SERVER_VARIANT)
     assert (victim.name, victim.tag[:7]) == ("server", "scaled-")
 
 
@@ -162,13 +162,13 @@ def test_metrics_deployment_is_found_through_its_service() -> None:
 )
 def test_no_victim_is_selected_without_a_metrics_deployment(api: FakeRest, message: str) -> None:
     with pytest.raises(NoVictimError, match=message):
-        FAULT.select(context(api), METRICS_SERVER_TARGET)
+        FAULT.select(context(api), METRICS_SERVER_VARIANT)
 
 
 @pytest.mark.parametrize("url", [None, "http://127.0.0.1:9"])
 def test_a_prometheus_that_does_not_answer_is_not_stopped(url: str | None) -> None:
     with pytest.raises(NoVictimError, match=r"Prometheus that monitors .* does not respond"):
-        FAULT.select(context(FakeRest(available=["True"]), url), PROMETHEUS_TARGET)
+        FAULT.select(context(FakeRest(available=["True"]), url), PROMETHEUS_VARIANT)
 
 
 def scale_back(api: FakeRest, monkeypatch: pytest.MonkeyPatch) -> None:

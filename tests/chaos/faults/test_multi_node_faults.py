@@ -22,7 +22,7 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError
 from tests.chaos.faults.observations import CONTROL_PLANE_NODE, change, observation_of, required_steps
 
-ROLLING = Victim(kind="Nodes", name="w1, w2", nodes=("w1", "w2"), target="rolling")
+ROLLING = Victim(kind="Nodes", name="w1, w2", nodes=("w1", "w2"), variant="rolling")
 CLUSTER = Victim(kind="Cluster", name="lab", nodes=("master-1", "worker-1"), leader_of=ELECTED_COMPONENTS, replicas=1)
 
 
@@ -127,7 +127,9 @@ def test_rolling_reboot_needs_more_than_one_worker() -> None:
 
 
 def test_target_pair_requires_takeovers_and_replacements() -> None:
-    pair = Victim(kind="Nodes", name="m, w", nodes=("m", "w"), leader_of=("kube-scheduler",), replicas=2, target="pair")
+    pair = Victim(
+        kind="Nodes", name="m, w", nodes=("m", "w"), leader_of=("kube-scheduler",), replicas=2, variant="pair"
+    )
     assert required_steps(SeveralAtOnce(), observation_of([], 0.5, pair)) == {
         "takeover kube-scheduler": None,
         "replacement-ready": None,

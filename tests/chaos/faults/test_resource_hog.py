@@ -15,10 +15,10 @@ from evenkeel.chaos.clients import helper_pods
 from evenkeel.chaos.faults.nodes import inodes, neighbours
 from evenkeel.chaos.faults.nodes.neighbours import Neighbour
 from evenkeel.chaos.faults.nodes.resource_hog import (
-    CPU_TARGET,
-    DISK_TARGET,
-    INODES_TARGET,
-    MEMORY_TARGET,
+    CPU_VARIANT,
+    DISK_VARIANT,
+    INODES_VARIANT,
+    MEMORY_VARIANT,
     ResourceHog,
     check_cannot_start,
 )
@@ -36,7 +36,7 @@ POD = "pod hog-memory-1"
 
 
 def victim(target: str) -> Victim:
-    return Victim(kind="Node", name="w1", nodes=("w1",), target=target, tag=f"hog-{target}-1")
+    return Victim(kind="Node", name="w1", nodes=("w1",), variant=target, tag=f"hog-{target}-1")
 
 
 @pytest.mark.parametrize(
@@ -78,7 +78,7 @@ def disruptions(new: Neighbour | None, *, old: Neighbour = HEALTHY) -> list[str]
     return [
         description
         for _, description in neighbours.disruptions(
-            observation_of([change(3.0, "neighbour/shop/web", old, new)], 0.5, victim(CPU_TARGET))
+            observation_of([change(3.0, "neighbour/shop/web", old, new)], 0.5, victim(CPU_VARIANT))
         )
     ]
 
@@ -110,7 +110,7 @@ def test_neighbour_check_is_unknown_without_neighbours() -> None:
 )
 def test_no_pod_may_start_on_a_node_without_free_inodes(states: Sequence[str], verdict: str) -> None:
     changes = [change(float(n), "own/hog-inodes-1", None, state) for n, state in enumerate(states, 1)]
-    assert check_cannot_start(observation_of(changes, 0.5, victim(INODES_TARGET))).verdict == verdict
+    assert check_cannot_start(observation_of(changes, 0.5, victim(INODES_VARIANT))).verdict == verdict
 
 
 def test_memory_and_disk_hogs_end_when_the_hog_is_terminated() -> None:
@@ -118,17 +118,17 @@ def test_memory_and_disk_hogs_end_when_the_hog_is_terminated() -> None:
         change(1.0, "own/hog-memory-1", None, "Pending"),
         change(2.5, "own/hog-memory-1", "Pending", "OOMKilled"),
     ]
-    assert required_steps(FAULT, observation_of(changes, 0.5, victim(MEMORY_TARGET))) == {"hog-ended": 2.0}
+    assert required_steps(FAULT, observation_of(changes, 0.5, victim(MEMORY_VARIANT))) == {"hog-ended": 2.0}
     assert "the kernel terminated the hog" in {
-        s.description for s in recovery_steps(FAULT.observers, observation_of(changes, 0.5, victim(MEMORY_TARGET)))
+        s.description for s in recovery_steps(FAULT.observers, observation_of(changes, 0.5, victim(MEMORY_VARIANT)))
     }
-    assert required_steps(FAULT, observation_of(changes, 0.5, victim(DISK_TARGET))) == {"hog-ended": None}
-    assert required_steps(FAULT, observation_of(changes, 0.5, victim(CPU_TARGET))) == {}
+    assert required_steps(FAULT, observation_of(changes, 0.5, victim(DISK_VARIANT))) == {"hog-ended": None}
+    assert required_steps(FAULT, observation_of(changes, 0.5, victim(CPU_VARIANT))) == {}
 
 
 def test_only_the_inodes_target_needs_node_access() -> None:
     assert FAULT.requirements.capabilities == frozenset()
-    assert FAULT.requirements.target_capabilities == {INODES_TARGET: frozenset({Capability.NODE_EXEC})}
+    assert FAULT.requirements.variant_capabilities == {INODES_VARIANT: frozenset({Capability.NODE_EXEC})}
 
 
 def test_the_images_are_those_that_the_lab_has() -> None:

@@ -88,7 +88,7 @@ def rollout_changes(*states: RolloutState) -> list[Change]:
 
 
 def victim(target: str) -> Victim:
-    return Victim(kind="Deployment", name="web", namespace="reference", target=target, tag=f"{target}-1")
+    return Victim(kind="Deployment", name="web", namespace="reference", variant=target, tag=f"{target}-1")
 
 
 GOOD = rollout_changes(

@@ -15,7 +15,7 @@ from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.observer import AppPod, Change
 from tests.chaos.faults.observations import observation_of
 
-LEADER = Victim(kind="Pod", name="redis-0", namespace="reference", uids=("a",), target="redis")
+LEADER = Victim(kind="Pod", name="redis-0", namespace="reference", uids=("a",), variant="redis")
 
 
 def evidence(leader: str, uid: str) -> dict[str, Any]:

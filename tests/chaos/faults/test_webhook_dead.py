@@ -21,7 +21,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.control_plane import helper_webhook
 from evenkeel.chaos.faults.control_plane.certificates import self_signed
 from evenkeel.chaos.faults.control_plane.webhook_dead import POD_CREATE_PROBE, WebhookDead
-from evenkeel.chaos.faults.observers import probe_targets
+from evenkeel.chaos.faults.observers import further_probes
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest, RestError
@@ -69,9 +69,9 @@ def test_webhook_certificate_is_self_signed_for_its_service() -> None:
 
 def test_pod_creation_is_probed_with_dry_run(api: FakeApi, tmp_path: Path) -> None:
     cluster = KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake")
-    [target] = probe_targets(FAULT.observers, ExperimentContext(cluster, Rest.for_cluster(cluster), []))
-    assert (target.kind, target.method) == (POD_CREATE_PROBE, "POST")
-    assert target.url == f"{api.url}/api/v1/namespaces/evenkeel/pods?dryRun=All"
+    [probe] = further_probes(FAULT.observers, ExperimentContext(cluster, Rest.for_cluster(cluster), []))
+    assert (probe.kind, probe.method) == (POD_CREATE_PROBE, "POST")
+    assert probe.url == f"{api.url}/api/v1/namespaces/evenkeel/pods?dryRun=All"
     assert FAULT.disruption.stopped_probes == {POD_CREATE_PROBE}
 
 

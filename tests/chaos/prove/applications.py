@@ -63,4 +63,4 @@ def plan(planned: Application, *kinds: FaultKind, **constraints: Any) -> Plan:
 
 def targets(made: Plan, kind: FaultKind) -> list[str]:
     """Return the targets of each fault of a kind, sorted."""
-    return sorted(" ".join(fault.targets) for fault in made.faults if fault.kind is kind)
+    return sorted(" ".join(fault.victims) for fault in made.faults if fault.kind is kind)

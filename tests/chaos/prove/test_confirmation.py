@@ -72,7 +72,7 @@ def kinds(run: Rehearsal) -> tuple[list[WeaknessKind], list[WeaknessKind]]:
 
 def test_a_weakness_that_repeats_alone_is_named_once_and_fails_its_faults_and_the_run() -> None:
     run = Rehearsal(PAIR, ROLLOUT).run(shows(requests(WEB, BLIP), requests(API)))
-    assert [planned.targets for planned in run.faults] == [(API, WEB), (WEB,)]
+    assert [planned.victims for planned in run.faults] == [(API, WEB), (WEB,)]
     assert (kinds(run), run.exit_code) == (([WeaknessKind.FAILED_REQUESTS], []), 1)
     assert [experiment.verdict for experiment in run.findings.experiments] == [Verdict.FAIL, Verdict.FAIL]
     verdicts = {test.service: tested.verdict for test, tested in run.findings.tested.items()}
@@ -110,20 +110,20 @@ def test_a_symptom_confirms_the_cause_that_was_seen_before() -> None:
 
 
 def loses_work_with_api(planned: PlannedFault) -> Trial:
-    work = {"buy": Settlement(19, 4 * (API in planned.targets), "")}
+    work = {"buy": Settlement(19, 4 * (API in planned.victims), "")}
     return trial(planned, requests(WEB), requests(API), journey(), work=work)
 
 
 def test_the_targets_of_a_fault_that_can_not_tell_them_apart_are_tested_again_alone() -> None:
     run = Rehearsal(PAIR, ROLLOUT).run(loses_work_with_api)
-    assert Counter(planned.targets for planned in run.faults) == {(API, WEB): 1, (API,): 1, (WEB,): 1}
+    assert Counter(planned.victims for planned in run.faults) == {(API, WEB): 1, (API,): 1, (WEB,): 1}
     assert [weakness.key for weakness in run.findings.weaknesses.confirmed] == [(WeaknessKind.WORK_LOST, API, "")]
     assert not run.findings.weaknesses.unconfirmed()
 
 
 def test_what_only_a_shared_fault_shows_is_not_confirmed_and_no_pass() -> None:
     def record(planned: PlannedFault) -> Trial:
-        work = {"buy": Settlement(19, 4 * (len(planned.targets) > 1), "")}
+        work = {"buy": Settlement(19, 4 * (len(planned.victims) > 1), "")}
         return trial(planned, requests(WEB), requests(API), journey(), work=work)
 
     run = Rehearsal(PAIR, ROLLOUT).run(record)
@@ -134,7 +134,7 @@ def test_a_journey_that_fails_with_a_single_pod_casts_no_doubt_on_the_other_targ
     shop = application(service(WEB, cell(ROLLOUT), replicas=2), service(DB, cell(ROLLOUT)))
     sent = requests(WEB), requests(DB)
     run = Rehearsal(shop, ROLLOUT).run(
-        lambda planned: trial(planned, *sent, journey(*[BLIP] * (DB in planned.targets)))
+        lambda planned: trial(planned, *sent, journey(*[BLIP] * (DB in planned.victims)))
     )
     assert (len(run.faults), kinds(run), run.exit_code) == (2, ([], []), 0)
 
@@ -151,7 +151,7 @@ def test_a_suspect_that_disappears_before_its_repetition_stays_unconfirmed(gone:
 def test_calls_that_shared_a_fault_in_which_a_journey_failed_are_blocked_again_alone() -> None:
     shop = dataclasses.replace(CALLERS, calls=[dataclasses.replace(call, expected=False) for call in CALLERS.calls])
     run = Rehearsal(shop, Stage.SILENT).run(
-        lambda planned: trial(planned, journey(*[Failing(1, 20)] * (f"{API}={DB}" in planned.targets)))
+        lambda planned: trial(planned, journey(*[Failing(1, 20)] * (f"{API}={DB}" in planned.victims)))
     )
     assert [weakness.key for weakness in run.findings.weaknesses.confirmed] == [
         (WeaknessKind.HIDDEN_DEPENDENCY, API, DB)
@@ -216,7 +216,7 @@ def test_each_overload_halves_what_may_start_at_once() -> None:
 
 def test_calls_that_overloaded_the_cluster_together_are_not_disturbed_together_again() -> None:
     run = Rehearsal(CALLERS, Stage.SLOW).run(shows(requests(WEB), pods=[old_pod(WEB, restarts=[9])], cpu_wait=1))
-    assert [len(planned.targets) > 1 for planned in run.faults].count(True) == 1
+    assert [len(planned.victims) > 1 for planned in run.faults].count(True) == 1
 
 
 def own_notes(run: Rehearsal) -> list[str]:
@@ -256,7 +256,7 @@ def test_a_journey_may_be_out_only_as_long_as_a_disturbed_service(
 ) -> None:
     web, db = service(WEB, cell(Scenario.POD, allowed_s=caller_limit_s)), service(DB, cell(Scenario.POD, allowed_s=5))
     run = Rehearsal(application(web, db, calls=f"{WEB}>{DB}"), Scenario.POD)
-    run.run(lambda planned: trial(planned, journey(*[Failing(0, 14)] * (DB in planned.targets))))
+    run.run(lambda planned: trial(planned, journey(*[Failing(0, 14)] * (DB in planned.victims))))
     assert kinds(run) == (found, [])
 
 
@@ -267,7 +267,7 @@ def test_the_outage_of_a_caller_is_blamed_on_the_service_that_was_hit(calls: str
     web = service(WEB, replace(pod, chain=[WEB, DB]))
     run = Rehearsal(application(web, service(DB, pod), calls=calls), Scenario.POD)
     broken = requests(WEB, Failing(0, 14)), requests(DB, Failing(0, db_out_s))
-    run.run(lambda planned: trial(planned, *(broken if DB in planned.targets else (requests(WEB), requests(DB)))))
+    run.run(lambda planned: trial(planned, *(broken if DB in planned.victims else (requests(WEB), requests(DB)))))
     assert [weakness.key for weakness in run.findings.weaknesses.confirmed] == [(WeaknessKind.LIMIT_EXCEEDED, DB, "")]
 
 
@@ -288,8 +288,8 @@ def test_an_outage_in_the_baseline_accepts_no_other_and_no_longer_one(recorded: 
 def test_a_known_weakness_needs_no_repetition_and_hides_no_new_one() -> None:
     known = FindingEntry(WeaknessKind.FAILED_REQUESTS, f"Deployment {WEB}", expires=date.max)
     run = Rehearsal(dataclasses.replace(PAIR, acceptance=Acceptance(recorded=Baseline(1, (known,)))), ROLLOUT)
-    run.run(lambda planned: trial(planned, *(requests(name, BLIP) for name in planned.targets)))
-    assert [planned.targets for planned in run.faults] == [(API, WEB), (API,)]
+    run.run(lambda planned: trial(planned, *(requests(name, BLIP) for name in planned.victims)))
+    assert [planned.victims for planned in run.faults] == [(API, WEB), (API,)]
     assert [weakness.service for weakness in run.findings.weaknesses.confirmed] == [WEB, API]
 
 
@@ -339,12 +339,12 @@ def test_a_shared_fault_that_left_a_gap_is_repeated_for_each_service_alone() -> 
     names = WEB, "shop/blog"
 
     def record(planned: PlannedFault) -> Trial:
-        stalls = [(3, 5)] if len(planned.targets) > 1 else []
+        stalls = [(3, 5)] if len(planned.victims) > 1 else []
         return trial(planned, *(requests(name, stalls=stalls) for name in names))
 
     shop = application(*(service(name, cell(Scenario.POD)) for name in names))
     run = Rehearsal(shop, Scenario.POD).run(record)
-    assert ([len(planned.targets) for planned in run.faults], run.untested, run.exit_code) == ([2, 1, 1], [], 0)
+    assert ([len(planned.victims) for planned in run.faults], run.untested, run.exit_code) == ([2, 1, 1], [], 0)
 
 
 def test_a_journey_that_never_recovers_is_a_weakness_although_all_probes_succeed() -> None:
@@ -387,9 +387,9 @@ def test_a_worker_that_got_no_job_in_a_shared_fault_gets_a_fault_of_its_own() ->
     shop = application(service(WEB), worker(mailer), service(DB), calls=f"{WEB}>{DB} {mailer}>{DB}")
     run = Rehearsal(shop, Stage.SILENT)
     run.run(
-        lambda planned: trial(planned, requests(WEB), journey(), unused=[f"{mailer}={DB}"] * (len(planned.targets) > 1))
+        lambda planned: trial(planned, requests(WEB), journey(), unused=[f"{mailer}={DB}"] * (len(planned.victims) > 1))
     )
-    assert ([len(planned.targets) for planned in run.faults], len(run.findings.tested)) == ([2, 1], 2)
+    assert ([len(planned.victims) for planned in run.faults], len(run.findings.tested)) == ([2, 1], 2)
 
 
 @pytest.mark.parametrize(
@@ -549,7 +549,7 @@ def test_a_rollback_that_shows_the_weakness_again_is_the_repetition(cuts: tuple[
     pods = [old_pod(WEB, deleted=at, exited=at + 1, has_readiness_probe=True) for at in (5, 19.9, 30)]
     run = Rehearsal(ALONE, ROLLOUT).run(shows(requests(WEB, *(refused(at, at + 0.5) for at in cuts)), pods=pods))
     assert (len(run.faults), kinds(run)) == (faults, ([WeaknessKind.CUT_AT_SHUTDOWN], []))
-    assert [target.shows_weakness for target in run.findings.experiments[0].targets] == [True]
+    assert [request.shows_weakness for request in run.findings.experiments[0].targets] == [True]
 
 
 def test_an_outage_through_a_dependency_on_the_failed_node_is_no_overload() -> None:

@@ -32,18 +32,18 @@ def test_a_page_is_awaited_only_while_it_may_be_warming_up(
     monkeypatch: pytest.MonkeyPatch, period: Failing, is_used: bool, waits_s: int
 ) -> None:
     sent = requests("shop/web", period)
-    target, calls = sent.target, sent.history.calls
-    assert target is not None
+    probe, calls = sent.probe, sent.history.calls
+    assert probe is not None
     sender = MagicMock()
 
     def each_second(within_s: int, _: float) -> Iterator[int]:
         for now in range(within_s + 1):
             in_flight = [call.start for call in calls if call.start <= now < call.end]
             history = CallHistory([call for call in calls if call.end <= now], START, now, in_flight)
-            sender.requests.return_value = [RequestHistory(target, history)]
+            sender.requests.return_value = [RequestHistory(probe, history)]
             yield now
 
     monkeypatch.setattr(default_requests, "patient", lambda *_: sender)
     monkeypatch.setattr(default_requests, "attempts", each_second)
-    working = default_requests.try_pages(MagicMock(), [target], WARM_UP_S).targets
+    working = default_requests.try_pages(MagicMock(), [probe], WARM_UP_S).probes
     assert (bool(working), sender.requests()[0].history.end) == (is_used, waits_s)

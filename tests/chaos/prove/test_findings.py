@@ -9,7 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Basis, Effect, Matrix, Scenario
-from evenkeel.base.result.model import Experiment, Target, Verdict
+from evenkeel.base.result.model import Experiment, RequestResult, Verdict
 from evenkeel.base.result.plan import PlannedTest
 from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.chaos.prove.plan.model import Application, PlannedFault, hits_nodes
@@ -18,11 +18,11 @@ from tests.chaos.prove.trials import concluded, requests, trial
 from tests.report.measurements import buckets, experiment, target
 
 
-def probed(name: str, seconds: float = 0) -> Target:
+def probed(name: str, seconds: float = 0) -> RequestResult:
     return target(seconds, name=name, application=f"Deployment {name}")
 
 
-def broken(name: str) -> Target:
+def broken(name: str) -> RequestResult:
     return replace(probed(name), timeline=buckets(0, 60, 0.5))
 
 
@@ -73,7 +73,7 @@ def test_the_probe_of_one_role_does_not_measure_the_service_of_another() -> None
 
 
 def test_one_fault_never_kills_two_pods_of_one_workload() -> None:
-    assert [fault.targets for fault in plan(services_of_one_database(), Scenario.POD).faults] == [
+    assert [fault.victims for fault in plan(services_of_one_database(), Scenario.POD).faults] == [
         ("db-ro",),
         ("db-rw",),
     ]

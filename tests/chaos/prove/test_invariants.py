@@ -169,7 +169,7 @@ def journey_through(entries: frozenset[str], *periods: Failing) -> Requests:
 
 def damage_by(target: str, damaged: Requests, **fields: Any) -> Callable[[PlannedFault], Trial]:
     def record(planned: PlannedFault) -> Trial:
-        is_hit = target in planned.targets
+        is_hit = target in planned.victims
         own = damaged if is_hit else journey_through(damaged.entries)
         return trial(planned, requests(WEB), requests(BLOG), requests(""), own, **fields if is_hit else {})
 
@@ -203,7 +203,7 @@ def test_a_journey_that_nothing_cures_is_one_weakness_without_a_repetition(entri
     [weakness] = run.findings.weaknesses.confirmed
     assert (weakness.invariant, weakness.is_incurable, run.exit_code) == (Invariant.RECOVERY, True, 1)
     assert DB in f"{weakness.service} {weakness.evidence}"
-    assert sum(DB in planned.targets for planned in run.faults) == 1
+    assert sum(DB in planned.victims for planned in run.faults) == 1
 
 
 def test_a_journey_is_not_incurable_if_the_control_group_failed_during_the_repair() -> None:
@@ -211,7 +211,7 @@ def test_a_journey_is_not_incurable_if_the_control_group_failed_during_the_repai
     damage = damage_by(DB, broken, incurable=["buy"], failed_in_repair=[requests(BLOG).name])
     run = Rehearsal(SHOP, Scenario.POD).run(damage)
     assert not any(weakness.is_incurable for weakness in run.findings.weaknesses.confirmed)
-    assert sum(DB in planned.targets for planned in run.faults) == 2
+    assert sum(DB in planned.victims for planned in run.faults) == 2
 
 
 @pytest.mark.parametrize(("accepted", "dependencies"), [(False, [DB]), (True, [DB, DNS])])
@@ -257,7 +257,7 @@ def test_services_that_one_journey_needs_do_not_share_a_crash() -> None:
     )
     names = frozenset(shop.services)
     shop = replace(shop, clients=Clients(measured=names, serving=names, journeys=[BUYS_FROM_WEB]))
-    assert [len({WEB, DB, "shop/worker"} & {*crash.targets}) for crash in plan(shop, Stage.CRASH).faults] == [1, 1, 1]
+    assert [len({WEB, DB, "shop/worker"} & {*crash.victims}) for crash in plan(shop, Stage.CRASH).faults] == [1, 1, 1]
 
 
 def test_a_worker_that_a_crash_elsewhere_has_broken_does_not_excuse_the_journey() -> None:
@@ -268,7 +268,7 @@ def test_a_worker_that_a_crash_elsewhere_has_broken_does_not_excuse_the_journey(
 def test_a_restart_in_a_shared_fault_casts_no_doubt_on_the_innocent_dependency() -> None:
     shop = application(*map(service, (WEB, DB, BLOG)), calls=f"{WEB}>{DB} {WEB}>{BLOG}")
     run = Rehearsal(shop, Scenario.POD).run(
-        lambda planned: trial(planned, requests(WEB), pods=[old_pod(WEB, restarts=[4] * (DB in planned.targets))])
+        lambda planned: trial(planned, requests(WEB), pods=[old_pod(WEB, restarts=[4] * (DB in planned.victims))])
     )
     assert (keys(run), run.findings.weaknesses.unconfirmed()) == ([(Kind.RESTARTS, WEB, DB)], [])
 

@@ -41,7 +41,7 @@ def rehearse(kind: Scenario | Stage, target: str, *damaged: Requests, **fields: 
     healthy = {client.name: client for client in (requests(WEB), requests(BLOG), journey())}
 
     def record(planned: PlannedFault) -> Trial:
-        if target not in planned.targets:
+        if target not in planned.victims:
             return trial(planned, *healthy.values())
         return trial(planned, *(healthy | {client.name: client for client in damaged}).values(), **fields)
 
@@ -74,7 +74,7 @@ def test_a_broken_journey_blames_the_service_that_cures_it_and_the_other_targets
     run = rehearse(Scenario.ROLLOUT, DB, journey(Failing(1)), resumed={"buy": WEB})
     assert keys(run) == [(WeaknessKind.NO_RECOVERY, WEB, DB)]
     assert run.findings.plan_result(run.untested).complete
-    assert [DB in fault.targets for fault in run.faults if BLOG in fault.targets] == [True, False]
+    assert [DB in fault.victims for fault in run.faults if BLOG in fault.victims] == [True, False]
 
 
 def test_work_that_is_wrong_until_a_caller_restarts_is_one_weakness_with_the_message_of_its_check() -> None:
@@ -106,7 +106,7 @@ def drain(*, on_node: Collection[str], after_rollout_of: str = "", **fields: Any
     shop = application(*services, calls=f"{WEB}>{DB} {WEB}>{CACHE}", is_whole=bool(after_rollout_of))
 
     def record(planned: PlannedFault) -> Trial:
-        if planned.hits_nodes or after_rollout_of in planned.targets:
+        if planned.hits_nodes or after_rollout_of in planned.victims:
             return trial(planned, requests(WEB, Failing(1)), requests(DB), requests(CACHE), **fields)
         return trial(planned, requests(WEB), requests(DB), requests(CACHE))
 

@@ -24,7 +24,7 @@ def rehearse(first_lost_at: Mapping[str, float | None]) -> Rehearsal:
     """Return a run in which the faults on these targets lose work, which was first accepted at these times."""
 
     def record(planned: PlannedFault) -> Trial:
-        losses = [Settlement(9, 4, "", "", at) for target, at in first_lost_at.items() if target in planned.targets]
+        losses = [Settlement(9, 4, "", "", at) for target, at in first_lost_at.items() if target in planned.victims]
         return trial(planned, requests(WEB), journey(), work={"buy": losses[0]} if losses else {})
 
     shop = application(service(WEB, replicas=2), service(QUEUE), calls=f"{WEB}>{QUEUE}", is_whole=True)
@@ -53,7 +53,7 @@ def test_a_dependency_is_cleared_only_if_its_caller_explains_every_loss(
 def test_the_weakness_of_the_caller_lists_the_faults_on_the_dependency() -> None:
     run = rehearse({QUEUE: DURING, CALL: DURING})
     [weakness] = run.findings.plan_result(run.untested).weaknesses
-    assert {run.faults[index].targets for index in weakness.experiments} == {(QUEUE,), (CALL,)}
+    assert {run.faults[index].victims for index in weakness.experiments} == {(QUEUE,), (CALL,)}
 
 
 def test_an_accepted_weakness_of_the_caller_hides_no_other() -> None:

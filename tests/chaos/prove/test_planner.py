@@ -39,7 +39,7 @@ def test_one_drain_tests_every_service_with_a_pod_on_the_node() -> None:
 
 def test_a_service_that_would_only_stand_by_gets_its_own_fault() -> None:
     shop = application(service("web", DRAIN, nodes="a"), service("db", DRAIN, nodes="c"), calls="web>db")
-    drains = {fault.targets: fault.tests for fault in plan(shop, Scenario.DRAIN).faults}
+    drains = {fault.victims: fault.tests for fault in plan(shop, Scenario.DRAIN).faults}
     assert drains == {("a",): (PlannedTest("web", Scenario.DRAIN),), ("c",): (PlannedTest("db", Scenario.DRAIN),)}
 
 
@@ -51,7 +51,7 @@ def test_the_node_of_the_worst_case_is_hit_although_another_runs_more_services()
         for planned in plan(application(web, *others)).faults
         if PlannedTest("web", Scenario.NODE) in planned.tests
     ]
-    assert fault.targets == ("c",)
+    assert fault.victims == ("c",)
 
 
 def test_a_cell_that_is_due_to_a_dependency_is_tested_on_the_worst_node_of_its_own_pods() -> None:
@@ -153,7 +153,7 @@ def test_every_subject_is_accounted_for_once_and_no_shared_fault_is_ambiguous(se
     assert made.seconds <= seconds
     for fault in made.faults:
         blocked = [shop.call(call_subject) for call_subject in fault.tests if fault.kind is Stage.SILENT]
-        for first, second in permutations((target.partition("=")[0] for target in fault.targets), 2):
+        for first, second in permutations((target.partition("=")[0] for target in fault.victims), 2):
             assert second not in shop.needs(first, blocked=blocked)
 
 
@@ -231,7 +231,7 @@ def test_a_fault_that_will_break_a_client_again_includes_the_time_for_its_restar
     shop = application(service("web", POD, start_s=20), service("db", POD), calls="web>db")
     fragile = dataclasses.replace(shop, calls=[dataclasses.replace(shop.calls[0], breaks_caller=True)])
     before, after = (
-        {fault.targets: fault.seconds for fault in plan(variant, Scenario.POD).faults} for variant in (shop, fragile)
+        {fault.victims: fault.seconds for fault in plan(variant, Scenario.POD).faults} for variant in (shop, fragile)
     )
     assert after["db",] - before["db",] >= 20
     assert after["web",] == before["web",]

@@ -24,7 +24,7 @@ def test_the_power_cut_of_a_worker_refuses_a_control_plane_node(settings: Settin
     experiment, fault = runner.find_experiment("node-power-cut")
     context = preparation.open_run(experiment, settings, fault).context
     context.on = NamedNode("worker-1")
-    assert fault.select(context, experiment.target).nodes == ("worker-1",)
+    assert fault.select(context, experiment.variant).nodes == ("worker-1",)
     context.on = NamedNode("master-1")
     with pytest.raises(NoVictimError, match="is a control-plane node"):
-        fault.select(context, experiment.target)
+        fault.select(context, experiment.variant)

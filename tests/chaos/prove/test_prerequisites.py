@@ -49,7 +49,7 @@ def test_a_prerequisite_is_in_no_row_cell_or_advice_and_is_only_restarted(namesp
     assert name in repr(estimates(namespace, labelled=False).matrix.rows)
     assert name not in repr(estimated.matrix.rows)
     *others, last = plan(estimated.application).faults
-    assert {name, "extra"}.isdisjoint(target for fault in others for target in fault.targets)
+    assert {name, "extra"}.isdisjoint(target for fault in others for target in fault.victims)
     [block] = experiments.prepare(estimated.application, last, Settings())
     assert (block.fault.id, str(block.settings.applications[0])) == ("F-02", f"StatefulSet {name}")
 

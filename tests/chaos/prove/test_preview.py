@@ -96,7 +96,7 @@ def namespace(api, settings, tmp_path: Path, monkeypatch):
 
 
 def hits(run):
-    return sorted((fault.kind, fault.workload or " ".join(fault.targets)) for fault in run.plan.faults)
+    return sorted((fault.kind, fault.workload or " ".join(fault.victims)) for fault in run.plan.faults)
 
 
 def test_each_workload_of_a_service_gets_its_own_fault(namespace):
@@ -147,7 +147,7 @@ def test_a_dependency_in_another_namespace_is_never_hit(namespace):
     # This plan also has the faults that need access to the nodes, which the fake cluster lacks.
     constraints = planner.Constraints(unavailable=dict(scope.unrequested(run.settings, run.scope).items()))
     plan = planner.make_plan(application, application.tests(), constraints)
-    assert {fault.kind for fault in plan.faults if "platform/db" in fault.targets[0]} == {
+    assert {fault.kind for fault in plan.faults if "platform/db" in fault.victims[0]} == {
         Stage.SILENT,
         Stage.SLOW,
         Stage.LOST_RESPONSES,

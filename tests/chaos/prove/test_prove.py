@@ -178,7 +178,7 @@ def test_the_summary_fits_a_screen_and_begins_with_the_weaknesses(monkeypatch: p
     names = [f"shop/service-{number}" for number in range(12)]
     shop = application(*(service(name, cell(Scenario.POD), cell(Scenario.ROLLOUT), replicas=2) for name in names))
     sent = [requests(names[0], Failing(15, 19)), *map(requests, names[1:])]
-    run = Rehearsal(shop).run(lambda fault: trial(fault, *sent[names[0] not in fault.targets :]), time_for=3)
+    run = Rehearsal(shop).run(lambda fault: trial(fault, *sent[names[0] not in fault.victims :]), time_for=3)
     planned = run.findings.plan_result(run.untested)
     recorded = Run(id="a", started="2026-01-31T09:30:00Z", plan=planned, experiments=run.findings.experiments)
     lines = wrap_to_terminal(prove_text.summary(recorded, "shop/"), hanging=3).strip().splitlines()

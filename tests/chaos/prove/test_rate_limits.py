@@ -23,7 +23,7 @@ def limited(name, start, end, *periods):
     """Return a probe as the run reads it from a prober that has met a rate limit from `start` to `end`."""
     sent = requests(name, *periods, Failing(start, end, ProbeOutcome.THROTTLED, 429))
     samples = sent.history.calls
-    history = probes._history(sent.target, samples, END, START)
+    history = probes._history(sent.probe, samples, END, START)
     return dataclasses.replace(sent, history=history, throttled=[sample.scheduled for sample in throttled(samples)])
 
 
@@ -33,7 +33,7 @@ def limited(name, start, end, *periods):
 def test_a_rate_limit_leaves_a_service_untested_after_one_fault(periods):
     shop = application(*(service(name, cell(Scenario.POD, allowed_s=60), replicas=2) for name in (WEB, API)))
     run = Rehearsal(shop, Scenario.POD).run(lambda planned: trial(planned, limited(WEB, *periods), requests(API)))
-    assert sum(WEB in planned.targets for planned in run.faults) == 1
+    assert sum(WEB in planned.victims for planned in run.faults) == 1
     assert (run.findings.weaknesses.confirmed, run.findings.weaknesses.unconfirmed(), run.exit_code) == ([], [], 5)
     [untested] = run.untested
     assert (untested.test.service, untested.omission) == (WEB, Omission.NOT_MEASURED)
@@ -52,8 +52,8 @@ def test_no_fault_starts_on_a_service_whose_probe_is_held_back():
 def test_an_observation_keeps_a_refusal_only_where_no_other_pod_has_a_result():
     first, second = (requests(WEB, Failing(start, 4, ProbeOutcome.THROTTLED, 429)) for start in (0, 2))
     recordings = [
-        (Witness(), ProbeRecording(targets=[pod.target], samples={pod.name: pod.history.calls}))
+        (Witness(), ProbeRecording(probes=[pod.probe], samples={pod.name: pod.history.calls}))
         for pod in (first, second)
     ]
-    merged = throttled(Merger([first.target], START).merge(recordings, 10))
+    merged = throttled(Merger([first.probe], START).merge(recordings, 10))
     assert (merged[0].scheduled, merged[-1].scheduled) == (2, 3.75)

@@ -11,11 +11,11 @@ import msgspec
 from evenkeel.chaos.clients.probes.probes import _history
 from evenkeel.chaos.history.cluster_history import Seen
 from evenkeel.chaos.history.pod_lives import PodLives
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.kube.objects.pod import Pod
 
-EACH_SECOND = Target(name="web", url="http://10.0.0.1/", interval_s=1, timeout_s=2)
+EACH_SECOND = Probe(name="web", url="http://10.0.0.1/", interval_s=1, timeout_s=2)
 
 
 def samples(numbers: Iterable[int], outcome: ProbeOutcome = ProbeOutcome.OK, duration_s: float = 0.1) -> list[Sample]:

@@ -28,7 +28,7 @@ BLIP = Failing(2, 6)
 
 
 def sent(*clients: Requests) -> list[served.Sent]:
-    return [served.Sent(client.target, client.history.calls) for client in clients if client.target]
+    return [served.Sent(client.probe, client.history.calls) for client in clients if client.probe]
 
 
 def expecting(status: int, since: float = START, **fields: Any) -> Requests:
@@ -95,7 +95,7 @@ def test_only_what_a_client_measures_gets_a_fault(
 ) -> None:
     made = plan(dataclasses.replace(shop, clients=clients), Scenario.POD)
     assert {omitted.test.service: omitted.omission for omitted in made.untested} == omissions
-    assert {name for planned in made.faults for name in planned.targets} == shop.services.keys() - omissions.keys()
+    assert {name for planned in made.faults for name in planned.victims} == shop.services.keys() - omissions.keys()
 
 
 @pytest.mark.parametrize(

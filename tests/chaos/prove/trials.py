@@ -19,13 +19,13 @@ from evenkeel.chaos.clients.probes.probes import HANG_S
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.history.pod_lives import PodLife
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.record import ExperimentRecord, Influence, Interference
 from evenkeel.chaos.history.sample import Content, ProbeOutcome, Sample
 from evenkeel.chaos.prove.judge import fault_history
 from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.chaos.prove.judge.trial import Requests, Trial
-from evenkeel.chaos.prove.plan.model import Application, FaultKind, PlannedFault, own_target
+from evenkeel.chaos.prove.plan.model import Application, FaultKind, PlannedFault, own_victim
 from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
 from evenkeel.chaos.result import FAIL, UNKNOWN, Result
 from evenkeel.cli.prove_runner import exit_status
@@ -65,7 +65,7 @@ def requests(
     """Return `GET /` to a service. `fields` are those of its `Target`."""
     name = f"GET / to {service}" + "".join(f" ({manner})" for manner in ("reuse", "cookies") if fields.get(manner))
     defaults: dict[str, Any] = {"url": "http://10.0.0.1/", "probe": "GET /", "timeout_s": 2, "interval_s": 1 / RATE}
-    target = Target(name=name, service=service, **defaults | {"application": f"Deployment {service}"} | fields)
+    probe = Probe(name=name, service=service, **defaults | {"application": f"Deployment {service}"} | fields)
     samples = []
     for seq in range((end - START) * RATE):
         at = START + seq / RATE
@@ -75,11 +75,11 @@ def requests(
         )
         samples.append(Sample.of(name, seq, at, at, at + period.duration_s, period.outcome, period.status))
     samples = [
-        replace(sample, error="late") if sample.ok and sample.duration_s > target.timeout_s else sample
+        replace(sample, error="late") if sample.ok and sample.duration_s > probe.timeout_s else sample
         for sample in samples
     ]
     samples = [replace(sample, content=content) for sample in samples]
-    return Requests(name, CallHistory(samples, START, end, stalls=list(stalls)), service, target)
+    return Requests(name, CallHistory(samples, START, end, stalls=list(stalls)), service, probe)
 
 
 def health_checks(service: str, *periods: Failing) -> Requests:
@@ -108,7 +108,7 @@ def fault(kind: FaultKind, *names: str) -> PlannedFault:
     else:
         tests = [PlannedTest(name, kind) for name in names]
     on_node = isinstance(kind, Scenario) and not kind.traits.hits_one_workload
-    return PlannedFault(kind, ("a",) if on_node else tuple(dict.fromkeys(map(own_target, tests))), tuple(tests))
+    return PlannedFault(kind, ("a",) if on_node else tuple(dict.fromkeys(map(own_victim, tests))), tuple(tests))
 
 
 def trial(planned: PlannedFault, *sent: Requests, **fields: Any) -> Trial:
@@ -121,16 +121,16 @@ def trial(planned: PlannedFault, *sent: Requests, **fields: Any) -> Trial:
 def result_of(application: Application, recorded: Trial, **fields: Any) -> Result:
     """Return the result of a block that has passed, with the trial's requests as its targets."""
     planned = recorded.fault
-    hit = [name for target in planned.targets for name in application.origins(planned, target)]
+    hit = [name for target in planned.victims for name in application.origins(planned, target)]
     defaults = {
         "fault": FAULTS[planned.scenario] if planned.scenario else "F-60",
-        "target": f"Node {planned.targets[0]}" if planned.hits_nodes else "Pods",
+        "target": f"Node {planned.victims[0]}" if planned.hits_nodes else "Pods",
         "hit": [reference for name in hit for reference in (str(application.services[name].app), f"Service {name}")],
         "healed": "2026-01-31T09:30:20Z",
     }
     if planned.kind is Scenario.CONTROL_PLANE:  # it hits no pod, but its block has probes of its own
         recorded = dataclasses.replace(recorded, fault=fault(Scenario.NODE))
-    return experiment(*fault_history.targets(application, recorded, WallClock()), **defaults | fields)
+    return experiment(*fault_history.request_results(application, recorded, WallClock()), **defaults | fields)
 
 
 def concluded(result: Result) -> Conclusion:
@@ -141,7 +141,7 @@ def concluded(result: Result) -> Conclusion:
         healthy=result.verdict != FAIL or result.healthy is not None,
         needs_limit=False,
         problems=(result.reason,) if result.verdict == UNKNOWN else (),
-        targets=tuple(result.targets) if result.verdict == FAIL else (),
+        request_results=tuple(result.targets) if result.verdict == FAIL else (),
         checks=tuple(result.checks),
         interference=(Interference(result.interference, Influence.DISTURBS),) if result.interference else (),
     )

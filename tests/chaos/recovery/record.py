@@ -118,16 +118,16 @@ def keep(arguments: argparse.Namespace, run: Run, cluster: str, when: str, befor
 
 def small(result: Result) -> Result:
     """Return the result without timelines, samples and all but the longest outage window."""
-    targets = [
+    request_results = [
         msgspec.structs.replace(
-            target,
+            request,
             timeline=[],
             samples=None,
-            outage_windows=sorted(target.outage_windows, key=lambda w: -w.duration_s)[:1],
+            outage_windows=sorted(request.outage_windows, key=lambda w: -w.duration_s)[:1],
         )
-        for target in result.targets
+        for request in result.targets
     ]
-    return msgspec.structs.replace(result, targets=targets)
+    return msgspec.structs.replace(result, targets=request_results)
 
 
 if __name__ == "__main__":

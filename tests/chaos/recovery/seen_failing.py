@@ -51,7 +51,7 @@ class ReplayedChaos:
         return testing.Outcome(result, self.expect)
 
     def targets(self, fault: str) -> Iterator[str]:
-        return iter(find_experiment(fault)[1].targets)
+        return iter(find_experiment(fault)[1].variants)
 
 
 class Recording(msgspec.Struct, kw_only=True):

@@ -10,15 +10,17 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base import profile
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Target, Verdict
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, RequestResult, Result, Verdict
 from evenkeel.testing import Outcome
 from tests.chaos.recovery.seen_failing import evaluate_recovery
 
-APP = Target(name="app", kind="app", verdict=PASS, budget_s=1, requests=100, longest_outage_s=0.5, error_bar_s=0.1)
+APP = RequestResult(
+    name="app", kind="app", verdict=PASS, budget_s=1, requests=100, longest_outage_s=0.5, error_bar_s=0.1
+)
 RESTART = Check(name="restart", verdict=PASS, seconds=2, budget_s=5)
 
 
-def result(app: Target = APP, *checks: Check, verdict: Verdict = PASS, **fields: Any) -> Result:
+def result(app: RequestResult = APP, *checks: Check, verdict: Verdict = PASS, **fields: Any) -> Result:
     healthy = "2026-01-01T00:00:00.000Z"
     return Result(name="fault", verdict=verdict, healthy=healthy, targets=[app], checks=list(checks), **fields)
 

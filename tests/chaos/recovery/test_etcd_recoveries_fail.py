@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from evenkeel.base import profile as profiles
-from evenkeel.chaos.result import Check, Result, Target
+from evenkeel.chaos.result import Check, RequestResult, Result
 from tests.chaos.recovery.seen_failing import evaluate_recovery, reasons, recordings
 
 CONTROLS = {
@@ -25,7 +25,7 @@ each = pytest.mark.parametrize("control", CONTROLS)
 
 def measured(control: str, *checks: Check, app_out_s: float = 0.0, verdict: str = "pass") -> Result:
     """A run in which only the application had an outage, if anything."""
-    app = Target(
+    app = RequestResult(
         name="app",
         kind="app",
         budget_s=0.0,
@@ -35,7 +35,7 @@ def measured(control: str, *checks: Check, app_out_s: float = 0.0, verdict: str 
         longest_outage_s=app_out_s,
         error_bar_s=0.06,
     )
-    stopped = Target(name="api-write", kind="api-write", budget_s=None, verdict="pass", longest_outage_s=14.0)
+    stopped = RequestResult(name="api-write", kind="api-write", budget_s=None, verdict="pass", longest_outage_s=14.0)
     return Result(name=control, fault=CONTROLS[control], verdict=verdict, targets=[app, stopped], checks=list(checks))
 
 
@@ -48,7 +48,7 @@ def verdict_of(control: str, result: Result) -> tuple[str, str]:
 def test_control_passes_only_when_the_named_checks_were_made_and_all_pass(control: str) -> None:
     (result,) = next(recording.results for recording in recordings().values() if recording.control == control)
     result.verdict = "pass"
-    result.targets = [replace(target, verdict="pass") for target in result.targets]
+    result.targets = [replace(request, verdict="pass") for request in result.targets]
     result.checks = [replace(check, verdict="pass") for check in result.checks]
     assert verdict_of(control, result)[0] == "pass"
     assert verdict_of(control, replace(result, checks=[]))[0] == "unknown"

@@ -34,9 +34,9 @@ def test_a_control_asserts_only_on_what_its_faults_measure(recording: Recording)
 
 
 def as_passed(result: Result) -> Result:
-    targets = [replace(target, verdict=PASS, failed=0) for target in result.targets]
+    request_results = [replace(request, verdict=PASS, failed=0) for request in result.targets]
     checks = [replace(check, verdict=PASS) for check in result.checks]
-    return replace(result, verdict=PASS, targets=targets, checks=checks)
+    return replace(result, verdict=PASS, targets=request_results, checks=checks)
 
 
 @pytest.mark.parametrize("recording", RECORDINGS.values(), ids=RECORDINGS)

@@ -77,6 +77,6 @@ def test_an_outage_that_the_early_eviction_may_have_ended_is_unknown(
 ) -> None:
     history = evicted_early(tmp_path, evicted_after_s)
     start, end = (history.clock.format_timestamp(history.times.injected + seconds) for seconds in (0, 3))
-    target = next(target for target in judge(history, history.policy).measured.targets if target.kind == "app")
-    target = replace(target, outage_windows=[Window(start=start, end=end, duration_s=3, failed=60)])
-    assert allow_for(history, target).verdict is verdict
+    request = next(request for request in judge(history, history.policy).measured.targets if request.kind == "app")
+    request = replace(request, outage_windows=[Window(start=start, end=end, duration_s=3, failed=60)])
+    assert allow_for(history, request).verdict is verdict

@@ -45,7 +45,7 @@ def pod_kill(directory: Path) -> Path:
 
 
 def findings(result: Result) -> object:
-    outages = {target.name: (target.verdict, target.failed, target.affected_s) for target in result.targets}
+    outages = {request.name: (request.verdict, request.failed, request.affected_s) for request in result.targets}
     checks = {
         (check.name, check.subject, check.verdict, check.seconds) for check in result.checks if check.affects_verdict
     }
@@ -164,7 +164,7 @@ def test_a_lower_limit_is_not_met_by_a_run_that_it_does_not_limit(name: str, pol
 def test_a_new_tier_applies_to_the_recorded_requests(directory: Path, tmp_path: Path) -> None:
     (policy := tmp_path / "policy.yaml").write_text("tiers: {gold: {match: [reference/web], max_outage: 7s}}")
     for result in replay(runs.read_run(directory / runs.RUN_FILE), directory, policy).experiments:
-        assert {target.budget_s for target in result.targets if target.kind == "app"} == {7}
+        assert {request.budget_s for request in result.targets if request.kind == "app"} == {7}
 
 
 def edited(old: bytes, new: bytes) -> Callable[[bytes], bytes]:

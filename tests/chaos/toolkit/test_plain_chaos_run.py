@@ -40,7 +40,7 @@ def test_every_experiment_file_is_short_and_valid_and_has_a_known_target(path: P
     )
     assert len((before + method + after).splitlines()) <= 20
     ensure_experiment_is_valid(yaml.safe_load(path.read_text()))
-    assert parsed.target in fault.targets
+    assert parsed.variant in fault.variants
     assert parsed == catalogue.default_experiment(fault)
     assert f"{{fault: {path.stem}, " in rest
 

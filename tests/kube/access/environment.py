@@ -13,7 +13,7 @@ from typing import Any
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.kube.client import Client
 from tests.adversarial.secrets.authority import Authority
@@ -76,8 +76,8 @@ def exec_credential(token: str = "", pair: tuple[bytes, bytes] | None = None, ex
 
 
 def prober(client: Client, path: str, folder: Path) -> Prober:
-    target = Target(name="api", url=client.host + path, api=True, reuse=True, timeout_s=30, interval_s=0.1)
-    return Prober(Config(targets=[target], samples=str(folder / "samples"), api=client.endpoint()))
+    probe = Probe(name="api", url=client.host + path, api=True, reuse=True, timeout_s=30, interval_s=0.1)
+    return Prober(Config(probes=[probe], samples=str(folder / "samples"), api=client.endpoint()))
 
 
 def wait_for(running: Prober, outcome: ProbeOutcome | None = None) -> set[ProbeOutcome]:

@@ -14,7 +14,7 @@ import yaml
 
 from evenkeel.chaos.clients.prober import api
 from evenkeel.chaos.clients.prober.transport import Response
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.safety.kubeconfig_cache import KubeconfigCache
 from evenkeel.kube import kubeconfig
@@ -176,12 +176,12 @@ def test_skipping_verification_warns_once(tmp_path: Path, capsys: pytest.Capture
 @pytest.mark.parametrize("url", ["https://api.example.org/c/1", "https://api.example/c/12", "http://api.example/c/1"])
 def test_the_prober_sends_the_credentials_to_no_other_server(url: str) -> None:
     with pytest.raises(ValueError, match="does not point to the API server"):
-        api.with_endpoint(Target(name="t", url=url, api=True), Endpoint(url="https://api.example/c/1"))
+        api.with_endpoint(Probe(name="t", url=url, api=True), Endpoint(url="https://api.example/c/1"))
 
 
 def test_the_401_of_an_application_behind_the_service_proxy_is_its_own() -> None:
-    target = Target(name="app", url="https://api.example/api/v1/namespaces/a/services/b:80/proxy/", api=True)
-    assert not api.rejects_credentials(target, Response(401, b'{"error": "no session"}'))
+    probe = Probe(name="app", url="https://api.example/api/v1/namespaces/a/services/b:80/proxy/", api=True)
+    assert not api.rejects_credentials(probe, Response(401, b'{"error": "no session"}'))
 
 
 @pytest.mark.parametrize("trusted", [True, False])

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.kube.client import connect
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.connection import key_files
@@ -30,8 +30,8 @@ def test_prober_presents_the_client_certificate_of_the_kubeconfig(tmp_path: Path
     with serving(authority, tmp_path) as (address, client_names):
         file = kubeconfig(tmp_path / "kubeconfig", address, authority, killed.embedded_key_user(*pair, tmp_path))
         tls = connect(KubeconfigCluster.open(file, None)).tls
-        target = Target(name="api", url=f"{address}/", tls=tls)
-        with Prober(Config(targets=[target], samples=str(tmp_path / "samples"))):
+        probe = Probe(name="api", url=f"{address}/", tls=tls)
+        with Prober(Config(probes=[probe], samples=str(tmp_path / "samples"))):
             deadline = time.monotonic() + 5
             while not client_names and time.monotonic() < deadline:
                 time.sleep(0.05)

@@ -19,7 +19,7 @@ from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from tests.chaos.clients.prober.local_server import LocalServer
 from tests.lab.waiting import wait
@@ -155,8 +155,8 @@ def test_the_result_is_unknown_if_the_fault_is_unproven_or_probes_are_missing(
 ) -> None:
     """Uses the real prober against a service that stays healthy."""
     with LocalServer() as server:
-        target = Target(name="web", url=server.url, interval_s=0.02)
-        prober = Prober(Config(targets=[target], samples=str(tmp_path / "samples")))
+        probe = Probe(name="web", url=server.url, interval_s=0.02)
+        prober = Prober(Config(probes=[probe], samples=str(tmp_path / "samples")))
         prober.start()
         now = prober.recording().began
         assert prober.pid

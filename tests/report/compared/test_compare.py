@@ -10,7 +10,18 @@ import msgspec
 import pytest
 from typer.testing import CliRunner
 
-from evenkeel.base.result.model import Check, Cluster, Experiment, Node, Phase, Profile, Run, State, Target, Verdict
+from evenkeel.base.result.model import (
+    Check,
+    Cluster,
+    Experiment,
+    Node,
+    Phase,
+    Profile,
+    RequestResult,
+    Run,
+    State,
+    Verdict,
+)
 from evenkeel.cli.report import app
 from evenkeel.report import runs
 from evenkeel.report.comparison import Comparison, compare
@@ -43,7 +54,7 @@ def control_plane_power_cut(outage_s: float, takeover_s: float | None, verdict: 
         verdict=verdict,
         injected=AT,
         targets=[
-            Target(
+            RequestResult(
                 name="api-write",
                 kind="api-write",
                 budget_s=4,

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from evenkeel.base.result.model import Target, Verdict
+from evenkeel.base.result.model import RequestResult, Verdict
 from evenkeel.cli.report import app
 from evenkeel.report.evidence import bundle
 from evenkeel.report.evidence.retests import failures
@@ -129,7 +129,7 @@ def test_a_failure_without_a_passing_retest_stays_open() -> None:
 
 def test_files_outside_the_run_directory_are_not_bundled(tmp_path: Path, key: Path) -> None:
     run = nightly_run(0, takeovers=[3.0])
-    run.experiments[0].targets = [Target(name="api", verdict=Verdict.PASS, samples="../secret")]
+    run.experiments[0].targets = [RequestResult(name="api", verdict=Verdict.PASS, samples="../secret")]
     write_runs(tmp_path, [run])
     (tmp_path / "secret").write_text("secret")
     content = bundle.create([tmp_path / run.id / "run.json"], key, now=run.started)

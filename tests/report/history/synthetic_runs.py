@@ -15,9 +15,9 @@ from evenkeel.base.result.model import (
     Finding,
     Origin,
     Proof,
+    RequestResult,
     Run,
     State,
-    Target,
     Verdict,
     Waiver,
     timestamp,
@@ -70,7 +70,7 @@ def takeover(seconds: float, *, proven: bool = True) -> Experiment:
         verdict=Verdict.PASS,
         injected=timestamp(FIRST_START),
         proof=Proof(proven=proven),
-        targets=[Target(name="api-write", verdict=Verdict.PASS, samples="api.samples")],
+        targets=[RequestResult(name="api-write", verdict=Verdict.PASS, samples="api.samples")],
         checks=[Check(name="takeover", verdict=Verdict.PASS, seconds=seconds, budget_s=30)],
     )
 

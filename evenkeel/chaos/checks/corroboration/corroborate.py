@@ -18,7 +18,7 @@ from evenkeel.chaos.result import (
     Check,
     Corroboration,
     PrometheusObservation,
-    Target,
+    RequestResult,
 )
 from evenkeel.prometheus.ready_pods import TWIN_WORKLOADS
 
@@ -26,7 +26,7 @@ AGREEMENT_CHECK = "prometheus-agrees"
 
 
 def corroborate(
-    metrics: Metrics | NoMetrics | None, rules: Sequence[ErrorRatio], measured: Sequence[Target]
+    metrics: Metrics | NoMetrics | None, rules: Sequence[ErrorRatio], measured: Sequence[RequestResult]
 ) -> tuple[Corroboration, list[Check]]:
     """Return what Prometheus recorded, and the checks on it. `metrics` is None if there is no Prometheus.
 
@@ -106,7 +106,7 @@ def _describe(statements: Sequence[PrometheusObservation]) -> str:
 def agreement(
     statements: Sequence[PrometheusObservation],
     kinds: Mapping[str, str],
-    targets: Sequence[Target],
+    request_results: Sequence[RequestResult],
     healthy_s: float | None,
 ) -> Check:
     """Return an informational check on whether Prometheus and the prober agree. The prober decides the verdict.
@@ -123,12 +123,12 @@ def agreement(
     for statement in statements:
         if statement.resolution_s is None:
             continue
-        probed = [target for target in targets if target.kind == kinds.get(statement.name)]
+        probed = [request for request in request_results if request.kind == kinds.get(statement.name)]
         if probed:
             compared += 1
-            failed = sum(target.failed for target in probed)
-            sent = sum(target.requests for target in probed)
-            worst = max(probed, key=lambda target: target.longest_outage_s)
+            failed = sum(request.failed for request in probed)
+            sent = sum(request.requests for request in probed)
+            worst = max(probed, key=lambda request: request.longest_outage_s)
             prometheus_saw_failures = statement.first_failure_s is not None
             was_long_enough_to_see = worst.longest_outage_s - worst.error_bar_s > statement.resolution_s
             missed_by_prometheus = was_long_enough_to_see and not prometheus_saw_failures

@@ -40,7 +40,7 @@ EXIT_BAD_CONFIG = 4
 
 
 async def probe(config: Config) -> str:
-    """Probe all targets until stopped, and write every sample to the file.
+    """Probe all probes until stopped, and write every sample to the file.
 
     Return the reason for ending early, or an empty string after a regular `stop`.
     """
@@ -56,8 +56,8 @@ async def probe(config: Config) -> str:
     os.set_blocking(0, False)
     loop.call_later(config.max_duration_s, end, f"its maximum duration of {config.max_duration_s:g} s was over")
 
-    with contextlib.closing(Writer(Path(config.samples), config.targets)) as writer:
-        schedulers = [ProbeScheduler(target, writer.add) for target in config.targets]
+    with contextlib.closing(Writer(Path(config.samples), config.probes)) as writer:
+        schedulers = [ProbeScheduler(probe, writer.add) for probe in config.probes]
         for scheduler in schedulers:
             scheduler.set_endpoint(config.api)
         loop.add_reader(0, _read_commands, bytearray(), schedulers, end)
@@ -66,9 +66,9 @@ async def probe(config: Config) -> str:
         gc.freeze()
         first_due = time.monotonic() + START_DELAY_S
         tasks = [
-            # Spread over the interval, so that targets are not all probed at the same instant.
-            asyncio.create_task(scheduler.run(first_due + target.interval_s * number / len(schedulers)))
-            for number, (scheduler, target) in enumerate(zip(schedulers, config.targets, strict=True))
+            # Spread over the interval, so that probes are not all probed at the same instant.
+            asyncio.create_task(scheduler.run(first_due + probe.interval_s * number / len(schedulers)))
+            for number, (scheduler, probe) in enumerate(zip(schedulers, config.probes, strict=True))
         ]
         sys.stdout.write(f"probing {writer.began}\n")
         sys.stdout.flush()
@@ -111,7 +111,7 @@ def _raise_priority() -> None:
 def _raise_file_limit() -> None:
     """Raise the limit of open files, because each pending probe holds a socket.
 
-    At macOS's default of 256, one hanging target would make all others fail.
+    At macOS's default of 256, one hanging probe would make all others fail.
     """
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     limit = OPEN_FILES_LIMIT if hard == resource.RLIM_INFINITY else min(OPEN_FILES_LIMIT, hard)
@@ -124,8 +124,8 @@ def main() -> int:
     """Run the prober and return its exit code."""
     try:
         config = msgspec.json.decode(sys.stdin.buffer.readline(), type=Config)
-        for target in config.targets:
-            prepare(api.with_endpoint(target, config.api))
+        for request in config.probes:
+            prepare(api.with_endpoint(request, config.api))
     except (msgspec.MsgspecError, ValueError) as error:
         sys.stderr.write(f"prober: invalid configuration: {error}\n")
         return EXIT_BAD_CONFIG

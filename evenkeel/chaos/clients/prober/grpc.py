@@ -15,7 +15,7 @@ from h2.exceptions import H2Error
 
 from evenkeel.chaos.clients.prober import http
 from evenkeel.chaos.clients.prober.transport import Address, Connection, ProtocolError, Response
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 
 SERVING = b"\x00\x00\x00\x00\x02\x08\x01"  # not compressed, two bytes long: field 1 (status) is 1 (SERVING)
 MAX_SERVICE_NAME_BYTES = 127  # bytes; protobuf writes such a length as one byte
@@ -23,7 +23,7 @@ STREAM_ID = 1
 GOAWAY = 7  # a frame type
 
 
-def start_health_check(target: Target, address: Address) -> H2Connection:
+def start_health_check(probe: Probe, address: Address) -> H2Connection:
     """Return a new HTTP/2 connection with the health check ready to be sent. The URL's path is the service's name.
 
     Raises:
@@ -34,7 +34,7 @@ def start_health_check(target: Target, address: Address) -> H2Connection:
         raise ValueError(f"the name of a gRPC service may have at most {MAX_SERVICE_NAME_BYTES} bytes; shorten it")
     # This is the protobuf encoding of a HealthCheckRequest, whose field 1 is the name of the service.
     message = b"\x0a" + bytes([len(service)]) + service if service else b""
-    metadata = {name.lower(): value for name, value in http.custom_headers(target).items()}
+    metadata = {name.lower(): value for name, value in http.custom_headers(probe).items()}
     headers = {
         ":method": "POST",
         ":scheme": "https" if address.tls else "http",
@@ -58,8 +58,8 @@ def start_health_check(target: Target, address: Address) -> H2Connection:
 class GrpcConnection(Connection):
     """A connection that is used for a single gRPC health check, like the kubelet's."""
 
-    async def _exchange(self, target: Target, address: Address, body: bytes) -> Response:
-        connection = start_health_check(target, address)
+    async def _exchange(self, probe: Probe, address: Address, body: bytes) -> Response:
+        connection = start_health_check(probe, address)
         headers: dict[bytes, bytes] = {}
         message = b""
         while True:

@@ -11,7 +11,7 @@ from urllib.parse import unquote, urlsplit
 import h11
 
 from evenkeel.chaos.clients.prober.transport import Address, Connection, ProtocolError, Response
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import Content
 
 USER_AGENT = "evenkeel-prober"
@@ -47,16 +47,16 @@ def basic_auth(user: str, password: str) -> str:
     return "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()
 
 
-def custom_headers(target: Target) -> dict[str, str]:
-    """Return the target's headers, with the user and password of its URL as basic authentication."""
-    parts = urlsplit(target.url)
+def custom_headers(probe: Probe) -> dict[str, str]:
+    """Return the probe's headers, with the user and password of its URL as basic authentication."""
+    parts = urlsplit(probe.url)
     if parts.username is None:
-        return target.headers
-    return {"Authorization": basic_auth(unquote(parts.username), unquote(parts.password or ""))} | target.headers
+        return probe.headers
+    return {"Authorization": basic_auth(unquote(parts.username), unquote(parts.password or ""))} | probe.headers
 
 
-def request_head(target: Target, address: Address, length: int) -> h11.Request:
-    """Return the head of a request with a body of `length` bytes. The target's headers replace the default ones.
+def request_head(probe: Probe, address: Address, length: int) -> h11.Request:
+    """Return the head of a request with a body of `length` bytes. The probe's headers replace the default ones.
 
     Raises:
         ValueError: The method or a header is not valid HTTP. The message has no header value.
@@ -67,12 +67,12 @@ def request_head(target: Target, address: Address, length: int) -> h11.Request:
         "Accept": "*/*",
         "Accept-Encoding": "identity",  # so that the expected text can be searched for
         "Cache-Control": "no-cache",
-        "Connection": "keep-alive" if target.reuse else "close",
+        "Connection": "keep-alive" if probe.reuse else "close",
     }
-    if length or target.method in ("POST", "PUT", "PATCH"):
+    if length or probe.method in ("POST", "PUT", "PATCH"):
         headers["Content-Length"] = str(length)
     return _validated_request(
-        target.method, address.path, (*headers.items(), *custom_headers(target).items()), target.identity
+        probe.method, address.path, (*headers.items(), *custom_headers(probe).items()), probe.identity
     )
 
 
@@ -91,13 +91,13 @@ def _validated_request(
         ) from None
 
 
-def encode(parser: h11.Connection, target: Target, address: Address, body: bytes) -> bytes:
+def encode(parser: h11.Connection, probe: Probe, address: Address, body: bytes) -> bytes:
     """Return the bytes of a whole request, and prepare `parser` for its response.
 
     Raises:
         ValueError: The method or a header is not valid HTTP.
     """
-    data = parser.send(request_head(target, address, len(body)))
+    data = parser.send(request_head(probe, address, len(body)))
     if body:
         data += parser.send(h11.Data(body))
     return data + parser.send(h11.EndOfMessage())
@@ -110,9 +110,9 @@ class HttpConnection(Connection):
         super().__init__(reader, writer)
         self._parser = h11.Connection(h11.CLIENT, MAX_HEADER_BYTES)
 
-    async def _exchange(self, target: Target, address: Address, body: bytes) -> Response:
+    async def _exchange(self, probe: Probe, address: Address, body: bytes) -> Response:
         parser = self._parser
-        self._writer.write(encode(parser, target, address, body))
+        self._writer.write(encode(parser, probe, address, body))
         while not isinstance(response := await self._next_event(), h11.Response):
             if parser.their_state is h11.SWITCHED_PROTOCOL:
                 raise ProtocolError("the server responded to the probe with a protocol upgrade, which is not supported")

@@ -101,10 +101,10 @@ class Prober:
         self._began = float(began)
 
     def update(self, endpoint: Endpoint) -> None:
-        """Send new credentials for the API targets. It does nothing if they are unchanged or the prober has ended."""
+        """Send new credentials for the API probes. It does nothing if they are unchanged or the prober has ended."""
         stdin = None if self._process is None else self._process.stdin
         with self._stdin_lock, contextlib.suppress(BrokenPipeError):
-            if stdin is not None and self._endpoint not in (None, endpoint):  # None: stopped, or no API targets
+            if stdin is not None and self._endpoint not in (None, endpoint):  # None: stopped, or no API probes
                 self._endpoint = endpoint
                 stdin.write(msgspec.json.encode(endpoint) + b"\n")
                 stdin.flush()
@@ -113,7 +113,7 @@ class Prober:
         """Stop the process once its pending probes have finished or timed out. Do nothing if it has already exited."""
         if self._process is None:
             return
-        timeout_s = max((target.timeout_s for target in self._config.targets), default=1.0) + STOP_TIMEOUT_S
+        timeout_s = max((probe.timeout_s for probe in self._config.probes), default=1.0) + STOP_TIMEOUT_S
         # `update` holds the lock while it writes. If the process does not read its input, only a kill frees the lock.
         if not self._stdin_lock.acquire(timeout=timeout_s):
             self._kill_reason = f"it did not read its input for {timeout_s:g} s and was killed"

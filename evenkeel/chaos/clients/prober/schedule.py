@@ -1,6 +1,6 @@
 """Sends probes on a fixed schedule, without waiting for earlier responses (an open loop).
 
-A hanging target therefore accumulates pending probes (timeout / interval of them) instead of blocking the prober, and
+A hanging probe therefore accumulates pending probes (timeout / interval of them) instead of blocking the prober, and
 the measured outage does not depend on how long the first request waited.
 """
 
@@ -14,7 +14,7 @@ from http import HTTPStatus
 
 from evenkeel.chaos.clients.backoff import Backoff
 from evenkeel.chaos.clients.prober import api, grpc, http, transport
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import Content, ProbeOutcome, Sample
 from evenkeel.kube.connection.endpoint import Endpoint
 
@@ -26,19 +26,19 @@ CONNECTION_TYPES: dict[str, type[transport.Connection]] = {
 }
 
 
-def prepare(target: Target) -> None:
-    """Check that the target's request can be sent, and load its certificates before any probe is timed.
+def prepare(probe: Probe) -> None:
+    """Check that the probe's request can be sent, and load its certificates before any probe is timed.
 
     Raises:
         ValueError: The URL, the method, a header or a TLS file can't be used. The message has no credentials.
     """
-    address = transport.parse_address(target.url)
-    http.request_head(target, address, 0)
+    address = transport.parse_address(probe.url)
+    http.request_head(probe, address, 0)
     if address.protocol == "grpc":
-        grpc.start_health_check(target, address)
+        grpc.start_health_check(probe, address)
     if address.tls:
         try:
-            transport.tls_context(target.tls, address.protocol)
+            transport.tls_context(probe.tls, address.protocol)
         except OSError as error:
             raise ValueError(
                 f"the CA, the client certificate or its key can't be loaded: {error}; "
@@ -47,26 +47,26 @@ def prepare(target: Target) -> None:
 
 
 class ProbeScheduler:
-    """A scheduler that sends one target's probes and records their outcomes."""
+    """A scheduler that sends one probe's probes and records their outcomes."""
 
-    def __init__(self, target: Target, record: Callable[[Sample], None]) -> None:
-        self._target = target
+    def __init__(self, probe: Probe, record: Callable[[Sample], None]) -> None:
+        self._request = probe
         self._record = record
-        self._address = transport.parse_address(target.url)
-        self._expected = target.expect.encode()
+        self._address = transport.parse_address(probe.url)
+        self._expected = probe.expect.encode()
         self._idle: list[transport.Connection] = []
         self._in_flight: set[asyncio.Task[None]] = set()
         self._endpoint: Endpoint | None = None
         self._backoff = Backoff()
 
     def set_endpoint(self, endpoint: Endpoint | None) -> None:
-        """Send further probes with the endpoint's credentials, if the target is on the API server."""
-        if not self._target.api:
+        """Send further probes with the endpoint's credentials, if the probe is on the API server."""
+        if not self._request.api:
             return
-        tls = self._target.tls
-        self._target = api.with_endpoint(self._target, endpoint)
+        tls = self._request.tls
+        self._request = api.with_endpoint(self._request, endpoint)
         self._endpoint = endpoint
-        while self._idle and self._target.tls != tls:  # a connection keeps the certificate that it began with
+        while self._idle and self._request.tls != tls:  # a connection keeps the certificate that it began with
             self._idle.pop().drop()
 
     async def run(self, first_due: float) -> None:
@@ -76,40 +76,40 @@ class ProbeScheduler:
         pause after status 429.
         """
         for seq in itertools.count():
-            due = first_due + seq * self._target.interval_s
+            due = first_due + seq * self._request.interval_s
             now = time.monotonic()
             while due - now > TIMER_TOLERANCE_S:
                 await asyncio.sleep(due - now)
                 now = time.monotonic()
-            if now - due > self._target.interval_s:
-                self._record(Sample.of(self._target.name, seq, due, now, now, ProbeOutcome.SKIPPED))
+            if now - due > self._request.interval_s:
+                self._record(Sample.of(self._request.name, seq, due, now, now, ProbeOutcome.SKIPPED))
                 continue
             if self._backoff.is_paused(now):
-                self._record(Sample.of(self._target.name, seq, due, now, now, ProbeOutcome.THROTTLED))
+                self._record(Sample.of(self._request.name, seq, due, now, now, ProbeOutcome.THROTTLED))
                 continue
             probe = asyncio.create_task(self._probe(seq, due))
             self._in_flight.add(probe)
             probe.add_done_callback(self._in_flight.discard)
 
     async def stop(self) -> None:
-        """Wait up to the target's timeout for pending probes, then cancel the rest."""
+        """Wait up to the probe's timeout for pending probes, then cancel the rest."""
         # The second round waits for the cancelled probes to record their samples.
-        for timeout_s in (self._target.timeout_s + 0.1, 1.0):
+        for timeout_s in (self._request.timeout_s + 0.1, 1.0):
             if self._in_flight:
                 _, late = await asyncio.wait(self._in_flight, timeout=timeout_s)
                 for probe in late:
                     probe.cancel()
 
     async def _probe(self, seq: int, due: float) -> None:
-        """Send one probe, and record its outcome. Keep its connection for reuse if the target allows that."""
+        """Send one probe, and record its outcome. Keep its connection for reuse if the probe allows that."""
         started = time.monotonic()
         connection = None
         status, content = 0, Content.TEXT
-        tls = self._target.tls
+        tls = self._request.tls
         try:
-            async with asyncio.timeout(self._target.timeout_s):
+            async with asyncio.timeout(self._request.timeout_s):
                 connection = await self._connection()
-                response = await connection.request(self._target, self._address, self._body(seq))
+                response = await connection.request(self._request, self._address, self._body(seq))
             status, content = response.status, response.content
             outcome = self._classify(response, started)
             if outcome is ProbeOutcome.THROTTLED:
@@ -118,9 +118,9 @@ class ProbeScheduler:
             outcome = ProbeOutcome.ABANDONED
         except Exception as error:
             outcome = transport.classify_error(error)
-        self._record(Sample.of(self._target.name, seq, due, started, time.monotonic(), outcome, status, content))
+        self._record(Sample.of(self._request.name, seq, due, started, time.monotonic(), outcome, status, content))
         if connection is not None:
-            if self._target.reuse and connection.usable and self._target.tls == tls:
+            if self._request.reuse and connection.usable and self._request.tls == tls:
                 self._idle.append(connection)
             else:
                 connection.drop()
@@ -133,18 +133,18 @@ class ProbeScheduler:
                 return connection
             connection.drop()
         if self._endpoint is not None and self._endpoint.proxy:
-            reader, writer = await api.connect_by_proxy(self._endpoint, self._target, self._address)
+            reader, writer = await api.connect_by_proxy(self._endpoint, self._request, self._address)
         else:
-            reader, writer = await transport.connect(self._target, self._address)
+            reader, writer = await transport.connect(self._request, self._address)
         return CONNECTION_TYPES[self._address.protocol](reader, writer)
 
     def _body(self, seq: int) -> bytes:
-        body = self._target.body
-        return (body.replace("{seq}", str(seq)) if self._target.substitute_seq else body).encode()
+        body = self._request.body
+        return (body.replace("{seq}", str(seq)) if self._request.substitute_seq else body).encode()
 
     def _classify(self, response: transport.Response, started: float) -> ProbeOutcome:
-        low, high = self._target.good_status
-        if api.rejects_credentials(self._target, response):
+        low, high = self._request.good_status
+        if api.rejects_credentials(self._request, response):
             return ProbeOutcome.UNAUTHORIZED
         if response.cached:
             return ProbeOutcome.CACHED
@@ -152,6 +152,6 @@ class ProbeScheduler:
             return ProbeOutcome.THROTTLED if response.status == HTTPStatus.TOO_MANY_REQUESTS else ProbeOutcome.STATUS
         if not response.serving:
             return ProbeOutcome.NOT_SERVING
-        if time.monotonic() - started > self._target.timeout_s:
+        if time.monotonic() - started > self._request.timeout_s:
             return ProbeOutcome.UNSEEN  # the timeout did not fire in time, so this process must have been stalled
         return ProbeOutcome.OK if self._expected in response.body else ProbeOutcome.CONTENT

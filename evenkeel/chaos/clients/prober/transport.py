@@ -13,7 +13,7 @@ from urllib.parse import quote, urlsplit
 import msgspec
 
 from evenkeel.base.confidentiality import redact
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import Content, ProbeOutcome
 from evenkeel.kube.connection.proxy import ProxyError
 from evenkeel.kube.tls import Tls
@@ -34,7 +34,7 @@ class TooLargeError(Exception):
 
 
 class Address(msgspec.Struct, frozen=True):
-    """The parts of a target's URL, in ASCII."""
+    """The parts of a probe's URL, in ASCII."""
 
     protocol: str  # http, grpc or tcp
     host: str
@@ -85,16 +85,16 @@ def tls_context(tls: Tls, protocol: str) -> ssl.SSLContext:
     return context
 
 
-async def connect(target: Target, address: Address) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-    """Open a connection with the target's own TLS settings.
+async def connect(probe: Probe, address: Address) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+    """Open a connection with the probe's own TLS settings.
 
     Raises:
         OSError: Name resolution, the connection or the handshake failed.
     """
     if not address.tls:
         return await asyncio.open_connection(address.host, address.port)
-    context = tls_context(target.tls, address.protocol)
-    name = target.tls.server_name or address.host
+    context = tls_context(probe.tls, address.protocol)
+    name = probe.tls.server_name or address.host
     return await asyncio.open_connection(address.host, address.port, ssl=context, server_hostname=name)
 
 
@@ -127,8 +127,8 @@ class Connection(ABC):
         """Close the connection without waiting for anything to be sent."""
         self._writer.transport.abort()
 
-    async def request(self, target: Target, address: Address, body: bytes) -> Response:
-        """Send the target's request with this body, and read the whole response.
+    async def request(self, probe: Probe, address: Address, body: bytes) -> Response:
+        """Send the probe's request with this body, and read the whole response.
 
         Raises:
             EOFError: The peer closed the connection before the response was complete.
@@ -138,10 +138,10 @@ class Connection(ABC):
         """
         self._reusable = False
         self._received = 0
-        return await self._exchange(target, address, body)
+        return await self._exchange(probe, address, body)
 
     @abstractmethod
-    async def _exchange(self, target: Target, address: Address, body: bytes) -> Response: ...
+    async def _exchange(self, probe: Probe, address: Address, body: bytes) -> Response: ...
 
     async def _read(self) -> bytes:
         data = await self._reader.read(1 << 16)
@@ -154,8 +154,8 @@ class Connection(ABC):
 class TcpConnection(Connection):
     """A TCP probe: it only connects, or sends the body and reads until the expected text or the end of the stream."""
 
-    async def _exchange(self, target: Target, address: Address, body: bytes) -> Response:
-        expected = target.expect.encode()
+    async def _exchange(self, probe: Probe, address: Address, body: bytes) -> Response:
+        expected = probe.expect.encode()
         if not body and not expected:
             return Response()
         self._writer.write(body)

@@ -5,13 +5,13 @@ from __future__ import annotations
 from typing import Any
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 
 
-def api_target(context: ExperimentContext, path: str, **fields: Any) -> Target:
-    """Return a prober target for `path` on the API server; `fields` are those of `Target`.
+def api_probe(context: ExperimentContext, path: str, **fields: Any) -> Probe:
+    """Return a prober probe for `path` on the API server; `fields` are those of `Probe`.
 
-    No other target gets the cluster's TLS settings or credentials.
+    No other probe gets the cluster's TLS settings or credentials.
     """
     fields.setdefault("interval_s", context.cluster.api_probe_interval_s)
-    return Target(url=f"{context.rest.host}{path}", api=True, **fields)
+    return Probe(url=f"{context.rest.host}{path}", api=True, **fields)

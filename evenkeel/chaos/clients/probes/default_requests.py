@@ -20,7 +20,7 @@ from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.calls import RESOLUTION_S, CallHistory
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import Content, ProbeOutcome, Sample
 
 # The longest interval between requests on new connections. A longer pause between two requests might hide an outage.
@@ -33,14 +33,14 @@ POLL_S = 0.5
 class Candidates(NamedTuple):
     """The default requests to one application. A page takes the place of the health check with its name."""
 
-    pages: Sequence[Target]
-    health_checks: Sequence[Target]
+    pages: Sequence[Probe]
+    health_checks: Sequence[Probe]
 
 
 class Choice(Struct, frozen=True):
     """The requests to send, and the default requests that were rejected in a trial, with their failed calls."""
 
-    targets: list[Target] = []
+    probes: list[Probe] = []
     rejected: list[Sent] = []
 
 
@@ -48,7 +48,7 @@ def candidates(context: ExperimentContext, app: Application, path: str = "/", te
     """Return the requests to `app` on each route. If a response must contain `text`, there is no page."""
     wanted = [route for route in context.internal_routes if route != routes.DNS]
     pages = [] if text else routes.pages(context.rest, app, wanted, path)
-    health_checks = routes.default_targets(context.rest, [app], wanted, text)
+    health_checks = routes.default_probes(context.rest, [app], wanted, text)
     return Candidates(placements.usable(context, pages), placements.usable(context, health_checks))
 
 
@@ -56,13 +56,13 @@ def choose(context: ExperimentContext, candidates: Sequence[Candidates], warm_up
     """Try the pages, and return one request for each name. Of applications that share a Service, the first gets it."""
     pages = {page.name: page for each in reversed(candidates) for page in each.pages}
     tried = try_pages(context, list(pages.values()), warm_up_s)
-    chosen = {page.name: page for page in tried.targets}
+    chosen = {page.name: page for page in tried.probes}
     for check in (check for each in candidates for check in each.health_checks):
         chosen.setdefault(check.name, check)
     return Choice(list(chosen.values()), tried.rejected)
 
 
-def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: float) -> Choice:
+def try_pages(context: ExperimentContext, guesses: Sequence[Probe], warm_up_s: float) -> Choice:
     """Send the guessed GET requests from a probe pod, and choose those that succeed within `warm_up_s` seconds.
 
     The *trial* of a request is its last `TRIAL_S` seconds of calls, all of which must succeed. It is repeated while the
@@ -85,9 +85,9 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
         waiting = {guess.name for guess in guesses}
         for _ in attempts(warm_up_s, POLL_S):
             trials |= {
-                request.target.name: _latest(request.history) or list(request.throttled)
+                request.probe.name: _latest(request.history) or list(request.throttled)
                 for request in probes.requests()
-                if request.target.name in waiting
+                if request.probe.name in waiting
             }
             waiting = {name for name in waiting if not trials[name] or any(map(_may_be_warming_up, trials[name]))}
             if not waiting:
@@ -103,7 +103,7 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Target], warm_up_s: 
             working.append(at_half_rate(page) if may_store_sessions else page)
         else:
             rejected.append(Sent(guess, [call for call in calls if not call.ok]))
-    failing_apps = {target.application for target, _ in rejected if not target.further_port}
+    failing_apps = {probe.application for probe, _ in rejected if not probe.further_port}
     return Choice([page for page in working if not (page.further_port and page.application in failing_apps)], rejected)
 
 
@@ -114,14 +114,14 @@ def first_responses(probes: Probes, warm_up_s: float) -> list[Sent]:
     `warm_up_s` seconds at the latest.
     """
     for _ in attempts(warm_up_s, POLL_S):
-        sent = [request for request in probes.requests() if request.target.service]
+        sent = [request for request in probes.requests() if request.probe.service]
         failing = [request for request in sent if not any(call.ok for call in request.history.calls)]
         has_tried = clock.now() > probes.started + TRIAL_S
         if not failing:
             break
         if has_tried and not any(all(map(_may_be_warming_up, _latest(request.history))) for request in failing):
             break
-    return [Sent(request.target, [*request.history.calls, *request.throttled]) for request in sent]
+    return [Sent(request.probe, [*request.history.calls, *request.throttled]) for request in sent]
 
 
 def _latest(history: CallHistory) -> list[Sample]:
@@ -139,6 +139,6 @@ def _may_be_warming_up(call: Sample) -> bool:
     return not (call.ok or is_rejected or call.outcome in (ProbeOutcome.PROTOCOL, ProbeOutcome.THROTTLED))
 
 
-def at_half_rate(target: Target) -> Target:
+def at_half_rate(probe: Probe) -> Probe:
     """Return the request with twice its interval. The interval does not grow beyond `MAX_INTERVAL_S`."""
-    return replace(target, interval_s=max(target.interval_s, min(2 * target.interval_s, MAX_INTERVAL_S)))
+    return replace(probe, interval_s=max(probe.interval_s, min(2 * probe.interval_s, MAX_INTERVAL_S)))

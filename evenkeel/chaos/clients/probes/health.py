@@ -9,8 +9,9 @@ from urllib.parse import quote, unquote
 
 import msgspec
 
-from evenkeel.chaos.history.probe_target import Target
-from evenkeel.kube.objects.pod import PodTemplate, Probe
+from evenkeel.chaos.history.probe import Probe
+from evenkeel.kube.objects.pod import PodTemplate
+from evenkeel.kube.objects.pod import Probe as ContainerProbe
 
 CONVENTIONAL_PATHS = ("/healthz", "/livez", "/readyz", "/health")
 _URL = re.compile(r"""(?:https?://|localhost|127\.0\.0\.1)[^/\s"';]*(?P<path>[^\s"';|&)]*)""")
@@ -52,23 +53,23 @@ def port_number(port: int | str, template: PodTemplate) -> int:
     return next((container_port.container_port for container_port in ports if container_port.name == port), 0)
 
 
-def classify_target(target: Target, template: PodTemplate, *, by_user: bool) -> Target:
-    """Return the target with its description for reports (`probe`) and the flags on its evidence filled in.
+def classify_probe(request: Probe, template: PodTemplate, *, by_user: bool) -> Probe:
+    """Return the probe with its description for reports (`probe`) and the flags on its evidence filled in.
 
     A request is *functional* if the user defined it and it asks for real work: an HTTP request that is not a health
     check, or a TCP request with a body and an expected response.
     """
-    probe = target.request
+    probe = request.request
     functional = False
-    if target.protocol == "http":
-        is_home_page = target.from_profile and target.path == "/"  # many sites also use it as their health check
-        role = _role(target.path, template) if target.method in ("GET", "HEAD") and not is_home_page else ""
+    if request.protocol == "http":
+        is_home_page = request.from_profile and request.path == "/"  # many sites also use it as their health check
+        role = _role(request.path, template) if request.method in ("GET", "HEAD") and not is_home_page else ""
         probe += f" ({role} path)" if role else ""
         functional = not role
-    elif target.protocol == "tcp":
-        functional = bool(target.body and target.expect)
+    elif request.protocol == "tcp":
+        functional = bool(request.body and request.expect)
     return msgspec.structs.replace(
-        target, probe=probe, functional=by_user and functional, rules_out_login=bool(target.expect)
+        request, probe=probe, functional=by_user and functional, rules_out_login=bool(request.expect)
     )
 
 
@@ -83,7 +84,7 @@ def _role(path: str, template: PodTemplate) -> str:
     return next((role for role, probe_path in paths if _normalize(path).endswith(_normalize(probe_path))), "")
 
 
-def _paths(probe: Probe) -> list[str]:
+def _paths(probe: ContainerProbe) -> list[str]:
     """Return the path of an HTTP probe, or those of the URLs in a probe's command, such as one that runs curl."""
     if probe.http_get is not None:
         return [probe.http_get.path]
@@ -94,7 +95,7 @@ def _normalize(path: str) -> str:
     return "/" + unquote(path.partition("?")[0]).strip("/")
 
 
-def _probes(template: PodTemplate, *roles: str) -> Iterator[tuple[str, Probe]]:
+def _probes(template: PodTemplate, *roles: str) -> Iterator[tuple[str, ContainerProbe]]:
     for role in roles:
         for container in template.spec.containers or ():
             if probe := getattr(container, f"{role}_probe"):

@@ -10,23 +10,23 @@ from collections.abc import Sequence
 import msgspec
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.history.probe_target import LONG_TIMEOUT, Target
+from evenkeel.chaos.history.probe import LONG_TIMEOUT, Probe
 
 TIMEOUT_S = 10.0  # the longest that the in-cluster prober supports
 INTERVAL_S = 0.5
 
 
-def with_copies(context: ExperimentContext, targets: Sequence[Target]) -> list[Target]:
-    """Return `targets`, plus a long-timeout copy of each distinct request to a caller in `context.edges`."""
+def with_copies(context: ExperimentContext, probes: Sequence[Probe]) -> list[Probe]:
+    """Return `probes`, plus a long-timeout copy of each distinct request to a caller in `context.edges`."""
     callers = {str(edge.caller) for edge in context.edges}
-    distinct: dict[object, Target] = {}
-    for target in targets:
-        if target.kind == "app" and target.application in callers:
-            distinct.setdefault((target.application, target.request, target.url.partition("?")[2], target.body), target)
+    distinct: dict[object, Probe] = {}
+    for probe in probes:
+        if probe.kind == "app" and probe.application in callers:
+            distinct.setdefault((probe.application, probe.request, probe.url.partition("?")[2], probe.body), probe)
     copies = [
         msgspec.structs.replace(
-            target, name=f"{LONG_TIMEOUT} {target.name}", kind=LONG_TIMEOUT, timeout_s=TIMEOUT_S, interval_s=INTERVAL_S
+            probe, name=f"{LONG_TIMEOUT} {probe.name}", kind=LONG_TIMEOUT, timeout_s=TIMEOUT_S, interval_s=INTERVAL_S
         )
-        for target in distinct.values()
+        for probe in distinct.values()
     ]
-    return [*targets, *copies]
+    return [*probes, *copies]

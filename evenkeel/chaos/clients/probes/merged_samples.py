@@ -31,12 +31,12 @@ class MergedSamples:
         self.ended_early = ""
         [self._group] = probes.groups
         self._options = probes.options
-        self._targets = probes.inside
+        self._probes = probes.inside
         self._nodes = nodes
-        self._slowest_s = max(target.interval_s + target.timeout_s for target in self._targets)
+        self._slowest_s = max(probe.interval_s + probe.timeout_s for probe in self._probes)
         self._unmerged = self._group.active  # a retired pod stays here until its samples are merged
         self._merged_until = clock.now()
-        self._merger = Merger(self._targets, self._merged_until)
+        self._merger = Merger(self._probes, self._merged_until)
         self._until = inf
         self._stopped = threading.Event()
         self._thread = threading.Thread(target=self._run, name="probe-pods", daemon=True)
@@ -72,7 +72,7 @@ class MergedSamples:
 
     def _run(self) -> None:
         try:
-            with closing(Writer(self.path, self._targets)) as writer:
+            with closing(Writer(self.path, self._probes)) as writer:
                 while not clock.wait(self._stopped, ROUND_S):
                     self._round(writer)
                 for pod in self._group.active:

@@ -1,4 +1,4 @@
-"""Merges the samples of several probe pods, which may be replaced over time, into one series for each target.
+"""Merges the samples of several probe pods, which may be replaced over time, into one series for each probe.
 
 A probe may fail because of its own pod, for example while the pod's node shuts down. Such failures are left out, and so
 are that pod's successes right after them. That period is then covered by another pod, or becomes a gap in the
@@ -20,7 +20,7 @@ from evenkeel.chaos.clients.outages import (
     inconclusive_reason,
     merge_intervals,
 )
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, Sample
 
 MARGIN_S = 5.0  # how long before and after a sign of trouble a pod's failures may be its own
@@ -30,12 +30,12 @@ PERIOD_S = 5.0
 
 
 class Witness:
-    """Decides which samples of one probe pod say something about their target."""
+    """Decides which samples of one probe pod say something about their probe."""
 
     def __init__(self) -> None:
         self._doubts: list[Interval] = []
         self._lags: list[Interval] = []
-        # For each target that the pod has reached at least once: the time until which its successes are ignored.
+        # For each probe that the pod has reached at least once: the time until which its successes are ignored.
         self._blind_until: dict[str, float] = {}
 
     def doubt(self, start: float, end: float) -> None:
@@ -46,25 +46,25 @@ class Witness:
         """Record that the pod's log was unreadable from `start` to `end`. Its node may have been cut off, or busy."""
         self._lags = _with(self._lags, start, end)
 
-    def counts(self, target: Target, sample: Sample, *, any_succeeded: bool) -> bool:
-        """Return whether a conclusive sample of this pod is evidence about its target.
+    def counts(self, probe: Probe, sample: Sample, *, any_succeeded: bool) -> bool:
+        """Return whether a conclusive sample of this pod is evidence about its probe.
 
-        Call this once for each sample, in order of schedule. `any_succeeded` says whether any pod reached the target at
+        Call this once for each sample, in order of schedule. `any_succeeded` says whether any pod reached the probe at
         that time. A failure does not count in these cases:
 
-        - The pod has never reached the target.
+        - The pod has never reached the probe.
         - The pod was in doubt at that time (see `doubt`).
-        - The pod's log was lagging at that time (see `lagged`), and another pod reached the target.
+        - The pod's log was lagging at that time (see `lagged`), and another pod reached the probe.
         """
-        # `_blind_until` has an entry for each target that the pod has reached. After a failure that was ignored, it
+        # `_blind_until` has an entry for each probe that the pod has reached. After a failure that was ignored, it
         # also hides the successes that follow, so that the pod does not report only its good samples.
         if sample.ok:
-            return sample.scheduled > self._blind_until.setdefault(target.name, -inf)
-        if target.name not in self._blind_until:  # a new node may not have the routes of Services yet
+            return sample.scheduled > self._blind_until.setdefault(probe.name, -inf)
+        if probe.name not in self._blind_until:  # a new node may not have the routes of Services yet
             return False
         trouble = [*self._doubts, *self._lags] if any_succeeded else self._doubts
         if any(period.start < sample.end and sample.scheduled < period.end for period in trouble):
-            self._blind_until[target.name] = sample.scheduled + max(MARGIN_S, SUCCESS_THRESHOLD * target.interval_s)
+            self._blind_until[probe.name] = sample.scheduled + max(MARGIN_S, SUCCESS_THRESHOLD * probe.interval_s)
             return False
         return True
 
@@ -80,28 +80,28 @@ class Merger:
     Each sample moves to the nearest slot of that schedule, which is at most half an interval away.
     """
 
-    def __init__(self, targets: Sequence[Target], zero: float) -> None:
-        self._targets = targets
+    def __init__(self, probes: Sequence[Probe], zero: float) -> None:
+        self._probes = probes
         self._zero = zero
-        self._next_slot = [0] * len(targets)
-        self._written = [0] * len(targets)
+        self._next_slot = [0] * len(probes)
+        self._written = [0] * len(probes)
 
     def merge(self, recordings: Sequence[tuple[Witness, ProbeRecording]], until: float) -> Iterator[Sample]:
-        """Yield at most one sample for each target and slot, from the previous call's `until` up to this one's.
+        """Yield at most one sample for each probe and slot, from the previous call's `until` up to this one's.
 
         Within each `PERIOD_S`, the samples of the pod with the most failures are used, and the other pods fill its
         gaps. A slot stays empty if no pod has a sample that counts. `recordings` has each pod's samples, together with
         the `Witness` that decides which of them count.
         """
         stalls = [find_stalls(recording.samples.values()) for _, recording in recordings]
-        for index, target in enumerate(self._targets):
-            slots = range(self._next_slot[index], floor((until - self._zero) / target.interval_s) + 1)
+        for index, probe in enumerate(self._probes):
+            slots = range(self._next_slot[index], floor((until - self._zero) / probe.interval_s) + 1)
             self._next_slot[index] += len(slots)
             in_slots = [
                 (witness, slot, sample)
                 for (witness, recording), own_stalls in zip(recordings, stalls, strict=True)
-                for sample in recording.samples[target.name]
-                if (slot := round((sample.scheduled - self._zero) / target.interval_s)) in slots
+                for sample in recording.samples[probe.name]
+                if (slot := round((sample.scheduled - self._zero) / probe.interval_s)) in slots
                 and (_is_throttled(sample) or not inconclusive_reason(sample, own_stalls))
             ]
             succeeded = {slot for _, slot, sample in in_slots if sample.ok}
@@ -111,21 +111,21 @@ class Merger:
                 if _is_throttled(sample):  # it only says why the slot has no result
                     is_used = slot not in measured
                 else:
-                    is_used = witness.counts(target, sample, any_succeeded=slot in succeeded)
+                    is_used = witness.counts(probe, sample, any_succeeded=slot in succeeded)
                 if is_used:
-                    period = (slot - slots.start) * target.interval_s // PERIOD_S
+                    period = (slot - slots.start) * probe.interval_s // PERIOD_S
                     periods[period][witness][slot] = sample
             for _, by_witness in sorted(periods.items()):
                 chosen: dict[int, Sample] = {}
                 for samples in sorted(by_witness.values(), key=_failures):  # the worst pod is last, so it wins
                     chosen |= samples
                 for slot, sample in sorted(chosen.items()):
-                    yield self._moved(sample, index, self._zero + slot * target.interval_s)
+                    yield self._moved(sample, index, self._zero + slot * probe.interval_s)
 
-    def _moved(self, sample: Sample, target: int, due: float) -> Sample:
-        """Return the sample shifted to the time `due`, with the next sequence number of the target at that index."""
-        seq = self._written[target]
-        self._written[target] += 1
+    def _moved(self, sample: Sample, index: int, due: float) -> Sample:
+        """Return the sample shifted to the time `due`, with the next sequence number of the probe at that index."""
+        seq = self._written[index]
+        self._written[index] += 1
         return replace(sample, seq=seq, scheduled=round(due, 6), start=round(due + sample.start - sample.scheduled, 6))
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from evenkeel.chaos.clients.probes.routes import NODE_PLACEHOLDER
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.kube.objects.pod import Container, Pod
 
 PROXY_NAMES = ("istio-proxy", "linkerd-proxy", "kuma-sidecar")
@@ -37,15 +37,15 @@ def opt_ins(entries: Mapping[str, str], keys: tuple[str, ...]) -> dict[str, str]
     return {key: value for key, value in entries.items() if key in keys and value not in ("false", "disabled", "none")}
 
 
-def always_succeeds(target: Target) -> bool:
+def always_succeeds(probe: Probe) -> bool:
     """Return whether the request only connects, which the client's own proxy accepts even if the service is down."""
-    return target.protocol == "tcp" and not (target.body or target.expect)
+    return probe.protocol == "tcp" and not (probe.body or probe.expect)
 
 
-def can_carry(target: Target) -> bool:
+def can_carry(probe: Probe) -> bool:
     """Return whether the request measures its service when it is sent from a pod in a mesh.
 
     A plain connect does not, because the pod's proxy always accepts it. A request to a NodePort does not either,
     because it would be sent without mTLS.
     """
-    return not always_succeeds(target) and NODE_PLACEHOLDER not in target.url
+    return not always_succeeds(probe) and NODE_PLACEHOLDER not in probe.url

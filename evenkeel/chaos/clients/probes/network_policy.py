@@ -18,7 +18,7 @@ import msgspec
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.probes import health
 from evenkeel.chaos.clients.probes.placements import LABELS, Placement
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.kube.objects.cluster import Namespace
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.objects.pod import Pod, PodTemplate
@@ -58,15 +58,15 @@ class Obstacle(NamedTuple):
     policy: NetworkPolicy
 
 
-def server_of(target: Target) -> str:
-    """Return the name that an `Obstacle` has for the target's server."""
-    return DNS.name if target.protocol == "dns" else target.service
+def server_of(probe: Probe) -> str:
+    """Return the name that an `Obstacle` has for the probe's server."""
+    return DNS.name if probe.protocol == "dns" else probe.service
 
 
-def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> list[Obstacle]:
+def obstacles(rest: Rest, placement: Placement, probes: Sequence[Probe]) -> list[Obstacle]:
     """Return the NetworkPolicies that would block a probe pod, if the cluster enforces them.
 
-    The connections that are checked are those to the cluster's DNS, to the targets and, in a mesh, to Istio's control
+    The connections that are checked are those to the cluster's DNS, to the probes and, in a mesh, to Istio's control
     plane. Raises `RestError` if a request fails.
     """
 
@@ -108,7 +108,7 @@ def obstacles(rest: Rest, placement: Placement, targets: Sequence[Target]) -> li
 
     probe = ConnectionEnd("", placement.namespace, placement.labels)
     found = [*blocking("Egress", DNS), *(blocking("Egress", ISTIOD) if placement.in_mesh else ())]
-    for service, port in dict.fromkeys((target.service, urlsplit(target.url).port) for target in targets):
+    for service, port in dict.fromkeys((probe.service, urlsplit(probe.url).port) for probe in probes):
         if service and (policies(service.partition("/")[0]) or policies(probe.namespace)):
             for server in _servers(rest, service, port or 0):
                 found += [*blocking("Egress", server), *blocking("Ingress", server)]
@@ -192,7 +192,7 @@ def advice(found: Sequence[Obstacle], namespace: str) -> str:
 
 
 def general_advice(namespace: str) -> str:
-    """Return what to do when a target never responds, and no NetworkPolicy that can be read explains it."""
+    """Return what to do when a probe never responds, and no NetworkPolicy that can be read explains it."""
     return (
         "If a NetworkPolicy or a network plugin's own policy blocks the probe pods, allow their egress and add this "
         f"ingress rule: {json.dumps(ingress_rule(namespace))}. With strict mTLS, they must run within the mesh: "

@@ -13,7 +13,7 @@ from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.probes import mesh
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.safety.preflight import allow, require_permissions
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.clusters.nodes.images import NodeWithImages
@@ -116,13 +116,13 @@ def mesh_member(context: ExperimentContext) -> dict[str, Any] | None:
     return None
 
 
-def usable(context: ExperimentContext, targets: Sequence[Target]) -> list[Target]:
-    """Return the targets that the probe pods can measure: all, or in a mesh only those that `mesh.can_carry`.
+def usable(context: ExperimentContext, probes: Sequence[Probe]) -> list[Probe]:
+    """Return the probes that the probe pods can measure: all, or in a mesh only those that `mesh.can_carry`.
 
     Raises `RestError` if a request fails.
     """
-    through_proxy = [target for target in targets if mesh.can_carry(target)]
-    return through_proxy if len(through_proxy) < len(targets) and mesh_member(context) else list(targets)
+    through_proxy = [probe for probe in probes if mesh.can_carry(probe)]
+    return through_proxy if len(through_proxy) < len(probes) and mesh_member(context) else list(probes)
 
 
 def _on_application_nodes(context: ExperimentContext, avoided: Collection[str], near: str) -> list[Placement]:

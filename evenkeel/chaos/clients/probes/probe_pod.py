@@ -30,8 +30,8 @@ from evenkeel.chaos.clients.probes import mesh, network_policy, pod_manifest, ro
 from evenkeel.chaos.clients.probes.merging import Witness
 from evenkeel.chaos.clients.probes.placements import RUN_ID_LABEL, Placement
 from evenkeel.chaos.clients.probes.pod_manifest import CONTAINER
-from evenkeel.chaos.history.probe_target import Target
-from evenkeel.chaos.history.sample import ProbeRecording, by_target
+from evenkeel.chaos.history.probe import Probe
+from evenkeel.chaos.history.sample import ProbeRecording, by_probe
 from evenkeel.chaos.safety import run_namespace
 from evenkeel.chaos.safety.preflight import allow
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
@@ -65,9 +65,9 @@ WHOLE_LOG_TAIL_LINES = 1_000_000  # more than any log has
 class ProbePod:
     """A probe pod and the thread that reads its log from `start` to `read_back`. `recording` is thread-safe."""
 
-    def __init__(self, rest: Rest, run: str, placement: Placement, targets: Sequence[Target]) -> None:
+    def __init__(self, rest: Rest, run: str, placement: Placement, probes: Sequence[Probe]) -> None:
         self.node = placement.name
-        self.targets = targets
+        self.probes = probes
         self.log_problem = ""  # why the log is incomplete; empty if it is complete
         self.clock_error_s = math.inf
         self.start_timeout_s = START_TIMEOUT_S
@@ -104,13 +104,13 @@ class ProbePod:
             {RUN_ID_LABEL: self._run},
             requests_volume={"name": "requests", **source},
             longest_s=round(lasts_s) + 60,
-            command=[PROGRAM, *inside.arguments(self._key, lasts_s, self._local_targets())],
+            command=[PROGRAM, *inside.arguments(self._key, lasts_s, self._local_probes())],
         )
         manifest, admitted = pod_manifest.admit(self._rest, self.placement, pod)
         file_kinds = ["ConfigMap", "Secret"] if self._is_confidential else ["ConfigMap"]
         for kind in file_kinds:
             pod_manifest.admit_files(self._rest, self.placement.namespace, kind, pod["metadata"])
-        connect_only = next(filter(mesh.always_succeeds, self.targets), None)
+        connect_only = next(filter(mesh.always_succeeds, self.probes), None)
         if connect_only is not None and (self.placement.in_mesh or mesh.is_member(admitted)):
             raise pod_manifest.KeptOutError(
                 f"a TCP connect to {connect_only.service} would always succeed through the probe pod's mesh proxy; "
@@ -121,14 +121,14 @@ class ProbePod:
     @property
     def _is_confidential(self) -> bool:
         """Whether the requests may hold secrets, and so must reach the pod in a Secret."""
-        return any(target.from_profile for target in self.targets)
+        return any(probe.from_profile for probe in self.probes)
 
-    def _local_targets(self) -> list[Target]:
-        """Return the targets, with the address of the pod's own node in the URLs of NodePorts."""
+    def _local_probes(self) -> list[Probe]:
+        """Return the probes, with the address of the pod's own node in the URLs of NodePorts."""
         address = f"[{self.placement.address}]" if ":" in self.placement.address else self.placement.address
         return [
-            msgspec.structs.replace(target, url=target.url.replace(routes.NODE_PLACEHOLDER, address))
-            for target in self.targets
+            msgspec.structs.replace(probe, url=probe.url.replace(routes.NODE_PLACEHOLDER, address))
+            for probe in self.probes
         ]
 
     def create_pod(self, lasts_s: float, *, evictable: bool = False) -> None:
@@ -144,7 +144,7 @@ class ProbePod:
         pod = self.admitted_pod(lasts_s)
         binary = inside.binary(self.placement.architecture, progress.report)
         files = {"prober": b64encode(binary.read_bytes()).decode()}
-        requests = {"requests": b64encode(b"".join(map(inside.request_entry, self._local_targets()))).decode()}
+        requests = {"requests": b64encode(b"".join(map(inside.request_entry, self._local_probes()))).decode()}
         common = {"apiVersion": "v1", "metadata": pod["metadata"]}
         public = files if self._is_confidential else files | requests
         config_map = self._create({**common, "kind": "ConfigMap", "binaryData": public})
@@ -204,7 +204,7 @@ class ProbePod:
 
     def obstacles(self) -> list[network_policy.Obstacle]:
         """Return the NetworkPolicies that forbid its requests, enforced or not. Raises `RestError`."""
-        return network_policy.obstacles(self._rest, self.placement, self.targets)
+        return network_policy.obstacles(self._rest, self.placement, self.probes)
 
     def blocked_servers(self, obstacles: Sequence[network_policy.Obstacle]) -> set[str]:
         """Return the servers of `obstacles` that have not responded within `BLOCKED_AFTER_S` seconds.
@@ -218,10 +218,10 @@ class ProbePod:
             # The pod's own proxy responds with 502 to 504 if it can't connect.
             first_proxy_status = HTTPStatus.BAD_GATEWAY if self.placement.in_mesh else math.inf
             return {obstacle.server for obstacle in obstacles} & {
-                network_policy.server_of(target)
-                for target in self.targets
-                if not target.further_port
-                and not any(sample.ok or 0 < sample.status < first_proxy_status for sample in samples[target.name])
+                network_policy.server_of(probe)
+                for probe in self.probes
+                if not probe.further_port
+                and not any(sample.ok or 0 < sample.status < first_proxy_status for sample in samples[probe.name])
             }
 
         wait_until(lambda: not silent(), BLOCKED_AFTER_S)
@@ -278,7 +278,7 @@ class ProbePod:
             timeout_s=self._timeout_s,
         )
         responded = clock.now()
-        parsed = inside.parse_log(text.decode(errors="replace"), self._key, self.targets)
+        parsed = inside.parse_log(text.decode(errors="replace"), self._key, self.probes)
         with self._lock:
             self._lines |= {line.number: line for line in parsed}
             # Each response gives an upper bound for the prober's start on our clock. Keep the lowest bound so far.
@@ -314,7 +314,7 @@ class ProbePod:
             for sample in samples
             if offset + sample.scheduled >= self._ready_at
         ]
-        return ProbeRecording(targets=self.targets, samples=by_target(converted, self.targets))
+        return ProbeRecording(probes=self.probes, samples=by_probe(converted, self.probes))
 
     def forget(self, before: float) -> None:
         """Free the lines that were written before the local monotonic time `before`, except the newest."""
@@ -366,10 +366,10 @@ def _make_evictable(pod: dict[str, Any], config_map: Object) -> None:
     pod["spec"]["terminationGracePeriodSeconds"] = 0
 
 
-def removals(cluster: Cluster, run: str, targets: Sequence[Target], namespace: str) -> Iterator[Rollback]:
-    """Yield the rollbacks that delete the probe pods of `run`, their ConfigMaps, and any Secrets for `targets`."""
+def removals(cluster: Cluster, run: str, probes: Sequence[Probe], namespace: str) -> Iterator[Rollback]:
+    """Yield the rollbacks that delete the probe pods of `run`, their ConfigMaps, and any Secrets for `probes`."""
     yield rollback(remove, "remove the pods that probe from inside", cluster, {"run": run, "namespace": namespace})
-    if any(target.from_profile for target in targets):
+    if any(probe.from_profile for probe in probes):
         yield rollback(remove_requests, "remove the probes' Secrets", cluster, {"run": run, "namespace": namespace})
 
 

@@ -18,7 +18,7 @@ from evenkeel.chaos.clients.probes.pod_manifest import SETTINGS_ADVICE, KeptOutE
 from evenkeel.chaos.clients.probes.probe_pod import MAX_LAG_S, ProbePod, removals
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.cluster_history import NodeState
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.safety.safety_session import SafetySession
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import RestError
@@ -40,7 +40,7 @@ class ProbePods:
         self,
         context: ExperimentContext,
         session: SafetySession,
-        targets: Sequence[Target],
+        probes: Sequence[Probe],
         lifetime_s: float = LIFETIME_S,
         *,
         evictable: bool = False,
@@ -48,7 +48,7 @@ class ProbePods:
         self.pods: list[ProbePod] = []
         self._context = context
         self._session = session
-        self._targets = targets
+        self._probes = probes
         self._lifetime_s = lifetime_s
         self._id = f"probes-{secrets.token_hex(4)}"
         self._namespaces: set[str] = set()  # those whose clean-up is in the journal
@@ -105,10 +105,10 @@ class ProbePods:
             JournalError: Its removal can't be recorded.
         """
         if placement.namespace not in self._namespaces:
-            rollbacks = removals(self._context.cluster, self._id, self._targets, placement.namespace)
+            rollbacks = removals(self._context.cluster, self._id, self._probes, placement.namespace)
             self._removal.enter_context(self._session.holding(rollbacks))
             self._namespaces.add(placement.namespace)
-        pod = ProbePod(self._context.rest, self._id, placement, self._targets)
+        pod = ProbePod(self._context.rest, self._id, placement, self._probes)
         self.pods.append(pod)
         try:
             pod.create_pod(self._lifetime_s, evictable=self._evictable)

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from evenkeel.base.timing import clock
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.prober.config import Config
-from evenkeel.chaos.clients.prober.inside import INTERVAL_S, MAX_TARGETS
+from evenkeel.chaos.clients.prober.inside import INTERVAL_S, MAX_PROBES
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes import placements, startup
 from evenkeel.chaos.clients.probes.placements import Placement
@@ -23,7 +23,7 @@ from evenkeel.chaos.clients.probes.probe_pod import ProbePod
 from evenkeel.chaos.clients.probes.probe_pods import LIFETIME_S, RENEW_AFTER_S, ProbePods
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.calls import Call, CallHistory
-from evenkeel.chaos.history.probe_target import LONG_TIMEOUT, TIMEOUT_S, Target
+from evenkeel.chaos.history.probe import LONG_TIMEOUT, TIMEOUT_S, Probe
 from evenkeel.chaos.history.sample import (
     ProbeRecording,
     Sample,
@@ -50,7 +50,7 @@ class PodOptions(NamedTuple):
 class RequestHistory(Struct, frozen=True):
     """The calls of one request."""
 
-    target: Target
+    probe: Probe
     history: CallHistory
     throttled: Sequence[Sample] = ()  # these are not among the calls
 
@@ -65,8 +65,8 @@ class Probes:
     def __init__(
         self,
         context: ExperimentContext,
-        inside: Sequence[Target],
-        outside: Sequence[Target],
+        inside: Sequence[Probe],
+        outside: Sequence[Probe],
         candidates: Sequence[Placement],
         options: PodOptions = PodOptions(),  # noqa: B008 it is immutable
         *,
@@ -98,18 +98,18 @@ class Probes:
         """
         if self.outside:
             self._start_prober()
-        for at in range(0, len(self.inside), MAX_TARGETS):
-            self._start_pods(self.inside[at : at + MAX_TARGETS])
+        for at in range(0, len(self.inside), MAX_PROBES):
+            self._start_pods(self.inside[at : at + MAX_PROBES])
         self.started = clock.now()
 
-    def _as_sent(self, targets: Sequence[Target]) -> list[Target]:
-        return [replace(target, timeout_s=max(target.timeout_s, self._patience_s)) for target in targets]
+    def _as_sent(self, probes: Sequence[Probe]) -> list[Probe]:
+        return [replace(probe, timeout_s=max(probe.timeout_s, self._patience_s)) for probe in probes]
 
     def _start_prober(self) -> None:
         file = self._samples or state_directory() / "samples" / f"requests-{secrets.token_hex(3)}.samples"
-        api = access.endpoint(self._context) if any(target.api for target in self.outside) else None
-        targets = self._as_sent(self.outside)
-        prober = Prober(Config(targets=targets, samples=str(file), api=api, max_duration_s=self._max_duration_s))
+        api = access.endpoint(self._context) if any(probe.api for probe in self.outside) else None
+        probes = self._as_sent(self.outside)
+        prober = Prober(Config(probes=probes, samples=str(file), api=api, max_duration_s=self._max_duration_s))
         if self._samples is None:
             self._stack.callback(file.unlink, missing_ok=True)
             self._stack.callback(self._keep_recording, prober)
@@ -121,12 +121,12 @@ class Probes:
         with suppress(OSError, SamplesError):  # `history` then raises it
             self._last_recording = prober.recording()
 
-    def _start_pods(self, targets: Sequence[Target]) -> None:
+    def _start_pods(self, probes: Sequence[Probe]) -> None:
         context, options = self._context, self.options
         session = safety_session.for_cluster(context.cluster)
         session.acquire_lease(context.rest)
         session.guard.check()
-        group = ProbePods(context, session, self._as_sent(targets), evictable=options.evictable)
+        group = ProbePods(context, session, self._as_sent(probes), evictable=options.evictable)
         self._stack.callback(group.close)
         pods = group.start(self._candidates, options.pods)
         self.groups.append(group)
@@ -153,7 +153,7 @@ class Probes:
     def read_back(self, until: float) -> None:
         """Read the pods' whole logs up to the time `until`, including what they wrote while the API was down."""
         for pod in self.pods:
-            slowest_s = max([TIMEOUT_S, *(target.timeout_s for target in pod.targets if target.kind != LONG_TIMEOUT)])
+            slowest_s = max([TIMEOUT_S, *(probe.timeout_s for probe in pod.probes if probe.kind != LONG_TIMEOUT)])
             pod.read_back(until + slowest_s - TIMEOUT_S)  # a probe is logged when it ends
 
     def forget(self, before: float) -> None:
@@ -172,17 +172,17 @@ class Probes:
             recordings.append((end, self._last_recording or self.prober.recording()))
         by_name = {name: (samples, end) for end, recording in recordings for name, samples in recording.samples.items()}
         return [
-            RequestHistory(target, _history(target, samples, end, self.started), throttled(samples))
-            for target in (*self.inside, *self.outside)
-            if target.name in by_name
-            for samples, end in [by_name[target.name]]
+            RequestHistory(probe, _history(probe, samples, end, self.started), throttled(samples))
+            for probe in (*self.inside, *self.outside)
+            if probe.name in by_name
+            for samples, end in [by_name[probe.name]]
         ]
 
     def history(self, start: float) -> CallHistory:
         """Return the calls of all requests, up to the time at which all are known."""
         requests = self.requests()
         histories = [request.history for request in requests]
-        calls = (call for request in requests for call in until_timeout(request.history.calls, request.target))
+        calls = (call for request in requests for call in until_timeout(request.history.calls, request.probe))
         return CallHistory(
             calls=sorted(calls, key=lambda call: call.start),
             start=start,
@@ -192,44 +192,44 @@ class Probes:
         )
 
 
-def patient(context: ExperimentContext, targets: Sequence[Target], avoided: Collection[str] = ()) -> Probes:
+def patient(context: ExperimentContext, probes: Sequence[Probe], avoided: Collection[str] = ()) -> Probes:
     """Return probes that wait `HANG_S` for each response, from pods on nodes that are not `avoided`."""
-    inside = [target for target in targets if not target.outside]
-    outside = [target for target in targets if target.outside]
+    inside = [probe for probe in probes if not probe.outside]
+    outside = [probe for probe in probes if probe.outside]
     candidates = placements.candidates(context, avoided) if inside else []
     return Probes(context, inside, outside, candidates, patience_s=HANG_S)
 
 
-def _history(target: Target, samples: Sequence[Sample], end: float, start: float) -> CallHistory:
-    """Convert the samples of a target into a call history from `start` to `end`.
+def _history(probe: Probe, samples: Sequence[Sample], end: float, start: float) -> CallHistory:
+    """Convert the samples of a probe into a call history from `start` to `end`.
 
-    A response that took longer than the target's own timeout becomes a failure. A probe that was due but has no sample
+    A response that took longer than the probe's own timeout becomes a failure. A probe that was due but has no sample
     counts as in flight until it would have timed out, and as lost after that. Lost and inconclusive probes become the
     history's stalls.
     """
-    late = f"no response within {target.timeout_s:g} s"
+    late = f"no response within {probe.timeout_s:g} s"
     calls = [
-        replace(sample, error=late) if sample.ok and sample.duration_s > target.timeout_s else sample
+        replace(sample, error=late) if sample.ok and sample.duration_s > probe.timeout_s else sample
         for sample in conclusive(samples)
     ]
     known = {sample.seq: sample for sample in samples}
-    first_due = samples[0].scheduled - samples[0].seq * target.interval_s if samples else start
+    first_due = samples[0].scheduled - samples[0].seq * probe.interval_s if samples else start
     numbers = range(
-        max(0, round((start - first_due) / target.interval_s)), int((end - first_due) / target.interval_s) + 1
+        max(0, round((start - first_due) / probe.interval_s)), int((end - first_due) / probe.interval_s) + 1
     )
-    missing = [first_due + seq * target.interval_s for seq in numbers if seq not in known]
+    missing = [first_due + seq * probe.interval_s for seq in numbers if seq not in known]
     in_flight = [due for due in missing if due > end - HANG_S - 1]
     lost = missing[: len(missing) - len(in_flight)]
     unmeasured = [sample.scheduled for sample in samples if not sample.outcome.conclusive] + lost
-    return CallHistory(calls, start, end, in_flight, _periods(sorted(unmeasured), target.interval_s))
+    return CallHistory(calls, start, end, in_flight, _periods(sorted(unmeasured), probe.interval_s))
 
 
-def until_timeout(calls: Sequence[Call], target: Target | None) -> list[Call]:
-    """Return the calls with their durations capped at the target's own timeout.
+def until_timeout(calls: Sequence[Call], probe: Probe | None) -> list[Call]:
+    """Return the calls with their durations capped at the probe's own timeout.
 
     A probe pod waits longer than a real client would, and that additional time must not count as an outage.
     """
-    timeout_s = target.timeout_s if target else inf
+    timeout_s = probe.timeout_s if probe else inf
     return [replace(call, duration_s=timeout_s) if call.duration_s > timeout_s else call for call in calls]
 
 

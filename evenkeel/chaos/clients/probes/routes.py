@@ -1,6 +1,6 @@
 """The routes to an application from inside its cluster: cluster IP, headless Service and NodePort, and cluster DNS.
 
-A *target* is one request that a prober repeats. A *page* is a GET request that Evenkeel guesses, and a *further* port
+A *probe* is one request that a prober repeats. A *page* is a GET request that Evenkeel guesses, and a *further* port
 is any port of the application but its main one.
 """
 
@@ -16,7 +16,7 @@ from evenkeel.chaos.clients.prober.inside import INTERVAL_S
 from evenkeel.chaos.clients.probes import health
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.kube.objects.networking import Service, ServicePort
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.kube.rest import Rest, resource_path
@@ -29,16 +29,16 @@ DNS = "dns"
 NODE_PLACEHOLDER = "{node}"  # each client replaces it with the address of its own node
 MANAGEMENT_PORT_WORDS = frozenset({"metrics", "prometheus", "exporter", "health", "healthz", "management", "admin"})
 COMMON_HTTP_PORTS = (3000, 5000, 8000, 8080)  # only to choose the example in a message
-DEFAULT_TARGET = Target(name=DNS, kind=DNS, url="", interval_s=INTERVAL_S, good_status=(200, 399))  # as for kubelets
-DNS_TARGET = msgspec.structs.replace(
+DEFAULT_TARGET = Probe(name=DNS, kind=DNS, url="", interval_s=INTERVAL_S, good_status=(200, 399))  # as for kubelets
+DNS_PROBE = msgspec.structs.replace(
     DEFAULT_TARGET, url="dns://kubernetes.default.svc", expect="$(KUBERNETES_SERVICE_HOST)"
 )
 """A DNS name that exists in every cluster. The kubelet substitutes the expected address."""
 
 
-def default_targets(
+def default_probes(
     rest: Rest, applications: Sequence[Application], wanted: Sequence[str], text: str = ""
-) -> list[Target]:
+) -> list[Probe]:
     """Return a health check for each application and each route in `wanted` that one of its Services offers.
 
     A successful response of the first application must contain `text`.
@@ -46,28 +46,28 @@ def default_targets(
     Raises:
         RestError: Services or workloads can't be read.
     """
-    targets = [DNS_TARGET] if DNS in wanted else []
+    probes = [DNS_PROBE] if DNS in wanted else []
     for app in applications:
-        targets += _on_each_route(rest, app, wanted, partial(_health_check, text), expect=text)
+        probes += _on_each_route(rest, app, wanted, partial(_health_check, text), expect=text)
         # Only the first application must return the text.
         text = ""
-    return targets
+    return probes
 
 
-def pages(rest: Rest, app: Application, wanted: Sequence[str], path: str = "/") -> list[Target]:
+def pages(rest: Rest, app: Application, wanted: Sequence[str], path: str = "/") -> list[Probe]:
     """Return a GET request for each route in `wanted` to the main port, and then one to each further HTTP port.
 
     Raises:
         RestError: Services or workloads can't be read.
     """
-    targets = _on_each_route(rest, app, wanted, partial(_page, path))
-    main = [target for target in targets if not app.service or target.service == f"{app.namespace}/{app.service}"]
+    probes = _on_each_route(rest, app, wanted, partial(_page, path))
+    main = [probe for probe in probes if not app.service or probe.service == f"{app.namespace}/{app.service}"]
     if not main:
         return []
     return [*main, *_further_pages(rest, app, wanted, path, main[0])]
 
 
-def _further_pages(rest: Rest, app: Application, wanted: Sequence[str], path: str, main: Target) -> Iterator[Target]:
+def _further_pages(rest: Rest, app: Application, wanted: Sequence[str], path: str, main: Probe) -> Iterator[Probe]:
     """Yield one GET request for each HTTP container port that the request `main` does not already reach."""
     services, template = services_of(rest, app)
     ports = [(service, port) for service in services for port in service.tcp_ports()]
@@ -81,11 +81,11 @@ def _further_pages(rest: Rest, app: Application, wanted: Sequence[str], path: st
         number = health.port_number(port.target, template)
         if number in covered or not (request := _page(path, [port], template)):
             continue
-        if targets := list(_by_route(app, service, template, request, wanted).values()):
-            target = targets[0]  # one route is enough for a further port
+        if probes := list(_by_route(app, service, template, request, wanted).values()):
+            probe = probes[0]  # one route is enough for a further port
             covered.add(number)
-            further = msgspec.structs.replace(target, name=f"{target.name}:{port.port}", further_port=port.port)
-            yield health.classify_target(further, template, by_user=False)
+            further = msgspec.structs.replace(probe, name=f"{probe.name}:{port.port}", further_port=port.port)
+            yield health.classify_probe(further, template, by_user=False)
 
 
 _Request = tuple[ServicePort, health.HealthCheck]
@@ -157,18 +157,18 @@ def _on_each_route(
     wanted: Sequence[str],
     choose: Callable[[Sequence[ServicePort], PodTemplate], _Request | None],
     expect: str = "",
-) -> list[Target]:
-    """Return one target for each `wanted` route, from the first Service of the application that offers it.
+) -> list[Probe]:
+    """Return one probe for each `wanted` route, from the first Service of the application that offers it.
 
     `choose` selects the port and the request for a Service, or returns None to skip that Service.
     """
     services, template = services_of(rest, app)
-    by_route: dict[str, Target] = {}
+    by_route: dict[str, Probe] = {}
     for service in services:
         if (ports := service.tcp_ports()) and (request := choose(ports, template)):
-            for route, target in _by_route(app, service, template, request, wanted).items():
-                by_route.setdefault(route, msgspec.structs.replace(target, expect=expect))
-    return [health.classify_target(target, template, by_user=False) for target in by_route.values()]
+            for route, probe in _by_route(app, service, template, request, wanted).items():
+                by_route.setdefault(route, msgspec.structs.replace(probe, expect=expect))
+    return [health.classify_probe(probe, template, by_user=False) for probe in by_route.values()]
 
 
 def services_of(rest: Rest, app: Application) -> tuple[list[Service], PodTemplate]:
@@ -184,8 +184,8 @@ def services_of(rest: Rest, app: Application) -> tuple[list[Service], PodTemplat
 
 def _by_route(
     app: Application, service: Service, template: PodTemplate, request: _Request, wanted: Sequence[str]
-) -> dict[str, Target]:
-    """Return a target for `request` on each `wanted` route that the Service offers, by route."""
+) -> dict[str, Probe]:
+    """Return a probe for `request` on each `wanted` route that the Service offers, by route."""
     port, check = request
     return {
         route: msgspec.structs.replace(

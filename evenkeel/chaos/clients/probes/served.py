@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.chaos.history.calls import Call
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import RATE_ADVICE, Content, ProbeOutcome, Sample
 
 ROUTES = ("service", "headless")
@@ -24,7 +24,7 @@ _WRONG_HOST = {HTTPStatus.BAD_REQUEST, HTTPStatus.MISDIRECTED_REQUEST}
 class Sent(NamedTuple):
     """A request, and the calls that were made with it."""
 
-    target: Target
+    probe: Probe
     calls: Sequence[Call]
 
     @property
@@ -51,7 +51,7 @@ class Sent(NamedTuple):
         """
         statuses = [_status(call) for call in self.calls if call.ok]
         has_only_2xx = bool(statuses) and max(statuses) < HTTPStatus.MULTIPLE_CHOICES
-        return self.target.is_real and has_only_2xx and not self.is_cached
+        return self.probe.is_real and has_only_2xx and not self.is_cached
 
     @property
     def is_cached(self) -> bool:
@@ -65,9 +65,9 @@ class Sent(NamedTuple):
         That is any markup, such as a form or the shell of a single-page application, and any body that can't be read.
         JSON is too, unless the user has chosen the request. Only an expected text rules this out: credentials expire.
         """
-        if self.target.rules_out_login or not self.target.is_real:
+        if self.probe.rules_out_login or not self.probe.is_real:
             return False
-        doubted = (Content.MARKUP, Content.OPAQUE, *(() if self.target.functional else (Content.JSON,)))
+        doubted = (Content.MARKUP, Content.OPAQUE, *(() if self.probe.functional else (Content.JSON,)))
         return any(sample.status == HTTPStatus.OK and sample.content in doubted for sample in self._successes)
 
     @property
@@ -86,9 +86,9 @@ def can_measure(sent: Sequence[Sent], *, accepted: bool) -> bool:
     At least one request must have succeeded. If the service was sent HTTP requests and only a TCP probe succeeded, that
     is enough only if `accepted` says that the policy accepts such weak evidence.
     """
-    http = [request for request in sent if request.target.protocol == "http"]
+    http = [request for request in sent if request.probe.protocol == "http"]
     working = [request for request in sent if request.has_succeeded]
-    return any(accepted or not http or request.target.protocol != "tcp" for request in working)
+    return any(accepted or not http or request.probe.protocol != "tcp" for request in working)
 
 
 def judge(name: str, sent: Sequence[Sent], routes: Collection[str] = ROUTES) -> ServiceResult:
@@ -98,7 +98,7 @@ def judge(name: str, sent: Sequence[Sent], routes: Collection[str] = ROUTES) -> 
     check or with an error. Unless the service was tested, the result suggests a change of the policy where possible.
     `routes` are the ways, such as the cluster IP, by which the policy's `inside` lets probe pods reach a Service.
     """
-    if served := dict.fromkeys(request.target.request for request in sent if request.is_served):
+    if served := dict.fromkeys(request.probe.request for request in sent if request.is_served):
         return ServiceResult(name=name, evidence=Evidence.TESTED, detail=", ".join(served))
     if not sent and not set(ROUTES).issubset(routes):
         detail = "no request is sent, because `inside` in the policy leaves out its route"
@@ -107,7 +107,7 @@ def judge(name: str, sent: Sequence[Sent], routes: Collection[str] = ROUTES) -> 
             name=name, evidence=Evidence.NOT_REACHED, detail=detail, suggested_policy={"inside": inside}
         )
     # `example` is the request as an entry of the policy's `probes`, from which the suggestion is derived.
-    to_main_port = [request for request in sent if request.target.example and not request.target.further_port]
+    to_main_port = [request for request in sent if request.probe.example and not request.probe.further_port]
     has_responded = any(request.has_response for request in sent)
     return ServiceResult(
         name=name,
@@ -120,14 +120,14 @@ def judge(name: str, sent: Sequence[Sent], routes: Collection[str] = ROUTES) -> 
 def describe(sent: Sequence[Sent]) -> str:
     """Return each request with its most frequent response, such as "GET /: status 400"."""
     return "; ".join(
-        dict.fromkeys(f"{request.target.probe}: {_response(request.calls)}{_doubt(request)}" for request in sent)
+        dict.fromkeys(f"{request.probe.probe}: {_response(request.calls)}{_doubt(request)}" for request in sent)
     )
 
 
 def _doubt(request: Sent) -> str:
     """Return the end of a sentence that says why the responses prove nothing, and what to do. It may be empty."""
     if request.may_be_login:
-        is_option = request.target.outside and not request.target.from_profile
+        is_option = request.probe.outside and not request.probe.from_profile
         remedy = "pass --app-expect" if is_option else "give it `expect_text`"
         return f", which could be a login page ({remedy})"
     if request.is_cached:
@@ -147,9 +147,9 @@ def _response(calls: Sequence[Call]) -> str:
 def _suggested_policy(request: Sent) -> dict[str, Any]:
     """Return a policy fragment with a probe that is more likely to work, judging by the statuses received."""
     # `example` is the request that was sent, written as an entry of the policy's `probes`.
-    probe = dict(request.target.example)
+    probe = dict(request.probe.example)
     statuses = {_status(call) for call in request.calls} - {0}
-    if request.target.protocol == "http" and not statuses:  # no other request from a probe pod would get through
+    if request.probe.protocol == "http" and not statuses:  # no other request from a probe pod would get through
         probe = {"url": f"https://YOUR-INGRESS{EXAMPLE_PATH}"}
     elif statuses & _WRONG_HOST:
         probe["headers"] = {**probe.get("headers", {}), "Host": "YOUR-HOST"}
@@ -159,4 +159,4 @@ def _suggested_policy(request: Sent) -> dict[str, Any]:
         probe["bearer_token"] = {"env": "YOUR_TOKEN"}
     elif statuses and "path" in probe:
         probe["path"] = EXAMPLE_PATH
-    return {"probes": {request.target.service: [probe]}}
+    return {"probes": {request.probe.service: [probe]}}

@@ -17,7 +17,7 @@ from evenkeel.chaos.clients.probes.default_requests import MAX_INTERVAL_S, WARM_
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.history.probe_target import ON_PORT, Target
+from evenkeel.chaos.history.probe import ON_PORT, Probe
 
 DEFAULT_TIMEOUT_S = 2.0
 HEALTH_INTERVAL_S = 0.25  # a database may start a process for each connection
@@ -35,14 +35,14 @@ def requests_for(context: ExperimentContext, profile: Profile, warm_up_s: float 
     """
     context = replace(context, internal_routes=allowed_routes(profile))
     defined = user_probes.from_profile(context, profile)
-    targets = [*defined.inside, *defined.outside]
-    others = [app for app in context.applications if not any(_leads_to(target, app) for target in targets)]
+    probes = [*defined.inside, *defined.outside]
+    others = [app for app in context.applications if not any(_leads_to(probe, app) for probe in probes)]
     defaults = default_requests.choose(context, [_on_one_route(context, app) for app in others], warm_up_s)
-    return Choice([*targets, *defaults.targets], defaults.rejected)
+    return Choice([*probes, *defaults.probes], defaults.rejected)
 
 
-def named_request(context: ExperimentContext, profile: Profile, request: str, warm_up_s: float) -> list[Target]:
-    """Return the targets for `request`, such as "GET /cart", to the first application.
+def named_request(context: ExperimentContext, profile: Profile, request: str, warm_up_s: float) -> list[Probe]:
+    """Return the probes for `request`, such as "GET /cart", to the first application.
 
     The policy's probes are searched first. A GET request that the policy does not define is tried from a probe pod for
     up to `warm_up_s` seconds. Any other request must be the application's health check.
@@ -53,7 +53,7 @@ def named_request(context: ExperimentContext, profile: Profile, request: str, wa
     """
     context = replace(context, internal_routes=allowed_routes(profile))
     defined = user_probes.from_profile(context, profile)
-    if found := [target for target in (*defined.inside, *defined.outside) if target.request == request]:
+    if found := [probe for probe in (*defined.inside, *defined.outside) if probe.request == request]:
         return found
     app = context.applications[0]
     path, _, port = request.removeprefix("GET ").partition(ON_PORT)
@@ -62,9 +62,9 @@ def named_request(context: ExperimentContext, profile: Profile, request: str, wa
         # Match by port number: the request may name a secondary port that is the main port of this Service.
         on_port = [page for page in pages if str(page.example["port"]) == port]
         matching = on_port if port else pages
-        found = default_requests.try_pages(context, matching[:1], warm_up_s).targets
+        found = default_requests.try_pages(context, matching[:1], warm_up_s).probes
     else:
-        found = [target for target in health_checks if target.request == request]
+        found = [probe for probe in health_checks if probe.request == request]
     if not found:
         raise ProbeError(f"{request} to {app} does not succeed as it is; define it under `probes` in the policy")
     return found[:1]
@@ -96,40 +96,40 @@ def _on_one_route(context: ExperimentContext, app: Application, path: str = "/")
     )
 
 
-def _leads_to(target: Target, app: Application) -> bool:
-    return target.application == str(app) and (not app.is_custom or target.service.endswith(f"/{app.service}"))
+def _leads_to(probe: Probe, app: Application) -> bool:
+    return probe.application == str(app) and (not app.is_custom or probe.service.endswith(f"/{app.service}"))
 
 
-def is_by_name(target: Target) -> bool:
+def is_by_name(probe: Probe) -> bool:
     """Return whether a request goes to a headless Service, whose addresses the cluster's DNS may cache."""
-    return (urlsplit(target.url).hostname or "").endswith(".svc")
+    return (urlsplit(probe.url).hostname or "").endswith(".svc")
 
 
-def as_real_clients(targets: Sequence[Target]) -> list[Target]:
+def as_real_clients(probes: Sequence[Probe]) -> list[Probe]:
     """Return the variants of each request (see `_manners`), with unique names such as "GET / to shop/web".
 
     Together, the variants of a request are sent at about the rate of the original.
     """
-    named: dict[str, Target] = {}
-    for target in targets:
-        name = f"{target.request} to {target.service}"
+    named: dict[str, Probe] = {}
+    for probe in probes:
+        name = f"{probe.request} to {probe.service}"
         if name in named:
             name += f" #{sum(taken.startswith(name) for taken in named) + 1}"
-        named[name] = replace(target, name=name)
-    return [variant for target in named.values() for variant in _manners(target)]
+        named[name] = replace(probe, name=name)
+    return [variant for probe in named.values() for variant in _manners(probe)]
 
 
-def _manners(target: Target) -> Iterator[Target]:
+def _manners(probe: Probe) -> Iterator[Probe]:
     """Yield a real HTTP request for new connections, for kept-alive connections, and for a session with cookies.
 
     Only probe pods support cookies. Any other kind of request is yielded unchanged.
     """
-    if target.protocol != "http" or not target.is_real:
-        yield target
+    if probe.protocol != "http" or not probe.is_real:
+        yield probe
         return
-    half_rate = replace(target, interval_s=2 * target.interval_s)
-    yield replace(target, interval_s=min(half_rate.interval_s, MAX_INTERVAL_S))
-    yield replace(half_rate, name=target.name + KEPT_ALIVE, reuse=True)
-    if not target.outside:
+    half_rate = replace(probe, interval_s=2 * probe.interval_s)
+    yield replace(probe, interval_s=min(half_rate.interval_s, MAX_INTERVAL_S))
+    yield replace(half_rate, name=probe.name + KEPT_ALIVE, reuse=True)
+    if not probe.outside:
         interval_s = max(half_rate.interval_s, SESSION_INTERVAL_S)
-        yield replace(target, name=target.name + WITH_COOKIES, cookies=True, interval_s=interval_s)
+        yield replace(probe, name=probe.name + WITH_COOKIES, cookies=True, interval_s=interval_s)

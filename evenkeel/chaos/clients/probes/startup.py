@@ -1,4 +1,4 @@
-"""Explains why probe pods don't start or don't reach their targets, and what the user can do about it."""
+"""Explains why probe pods don't start or don't reach their probes, and what the user can do about it."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from evenkeel.chaos.clients.probes.placements import Placement
 from evenkeel.chaos.clients.probes.pod_manifest import KeptOutError
 from evenkeel.chaos.clients.probes.probe_pod import ProbePod
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 
 logger = logging.getLogger("evenkeel.experiments")
 
@@ -27,7 +27,7 @@ def require_mesh_access(context: ExperimentContext, client: ProbePod, problem: s
     """
     found = client.obstacles() if client.placement.in_mesh and not client.may_have_wrong_architecture else []
     if any(obstacle.server in (network_policy.DNS.name, network_policy.ISTIOD.name) for obstacle in found):
-        raise KeptOutError(f"the probe pod is {problem}. {network_advice(context, client.placement, client.targets)}")
+        raise KeptOutError(f"the probe pod is {problem}. {network_advice(context, client.placement, client.probes)}")
 
 
 def check_network(context: ExperimentContext, client: ProbePod) -> None:
@@ -38,7 +38,7 @@ def check_network(context: ExperimentContext, client: ProbePod) -> None:
         RestError: A request failed.
     """
     if blocked := client.blocked_servers(client.obstacles()):
-        advice = network_advice(context, client.placement, client.targets)
+        advice = network_advice(context, client.placement, client.probes)
         if all(f"{app.namespace}/{app.service}" in blocked for app in context.applications):
             raise KeptOutError(advice)
         _warn_once(advice)
@@ -58,18 +58,18 @@ def dry_run(context: ExperimentContext, profile: Profile) -> str:
     """
     if not context.internal_routes or not (candidates := placements.candidates(context, ())):
         return ""
-    # The policy's in-cluster probes reach the pod in a Secret. If there are any, mark the stand-in target as one of
+    # The policy's in-cluster probes reach the pod in a Secret. If there are any, mark the stand-in probe as one of
     # them, so that the dry run covers that Secret too.
     probes = (probe for defined in profile.probes.values() for probe in defined)
     needs_secret = any(not (probe.url or probe.service_proxy) for probe in probes)
-    target = replace(routes.DNS_TARGET, from_profile=needs_secret)
-    ProbePod(context.rest, "dry-run", candidates[0], [target]).admitted_pod(lasts_s=0)
+    request = replace(routes.DNS_PROBE, from_profile=needs_secret)
+    ProbePod(context.rest, "dry-run", candidates[0], [request]).admitted_pod(lasts_s=0)
     advice = network_advice(context, candidates[0])
     return advice and f"If this cluster enforces it, {advice}"
 
 
-def network_advice(context: ExperimentContext, placement: Placement, targets: Sequence[Target] = ()) -> str:
-    """Return how to admit the probe pods to `targets` and to every application, if needed. Raises `RestError`."""
-    defaults = routes.default_targets(context.rest, context.applications, [routes.SERVICE, routes.HEADLESS])
-    found = network_policy.obstacles(context.rest, placement, [*targets, *defaults])
+def network_advice(context: ExperimentContext, placement: Placement, probes: Sequence[Probe] = ()) -> str:
+    """Return how to admit the probe pods to `probes` and to every application, if needed. Raises `RestError`."""
+    defaults = routes.default_probes(context.rest, context.applications, [routes.SERVICE, routes.HEADLESS])
+    found = network_policy.obstacles(context.rest, placement, [*probes, *defaults])
     return network_policy.advice(found, placement.namespace) if found else ""

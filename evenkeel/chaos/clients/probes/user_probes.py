@@ -1,4 +1,4 @@
-"""Turns the requests that a user defined, in the policy or by --app-url, into targets of the probers."""
+"""Turns the requests that a user defined, in the policy or by --app-url, into probes of the probers."""
 
 from __future__ import annotations
 
@@ -10,15 +10,16 @@ from urllib.parse import quote, urlsplit
 import msgspec
 
 from evenkeel.base.confidentiality import redact
-from evenkeel.base.profile.fields import Probe, Profile, Secret
+from evenkeel.base.profile.fields import Probe as PolicyProbe
+from evenkeel.base.profile.fields import Profile, Secret
 from evenkeel.chaos.clients.prober import http, inside
 from evenkeel.chaos.clients.prober.schedule import prepare
 from evenkeel.chaos.clients.probes import health, placements, routes
-from evenkeel.chaos.clients.probes.api_server import api_target
+from evenkeel.chaos.clients.probes.api_server import api_probe
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.kube.objects.networking import Service, ServicePort
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.kube.rest import RestError, resource_path
@@ -33,15 +34,15 @@ class ProbeError(ValueError):
 
 
 class ProfileProbes(msgspec.Struct):
-    """The targets for the policy's probes, split by whether they are sent from inside or outside the cluster."""
+    """The probes for the policy's probes, split by whether they are sent from inside or outside the cluster."""
 
-    inside: list[Target] = []
-    outside: list[Target] = []
+    inside: list[Probe] = []
+    outside: list[Probe] = []
     unmatched_services: list[str] = []  # Services with probes that lead to none of the experiment's applications
 
 
 def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
-    """Return the policy's probes as targets, which are the requests that a prober repeats. Secrets are read here.
+    """Return the policy's probes as probes, which are the requests that a prober repeats. Secrets are read here.
 
     Only the probes of Services that select an application under test are used. A probe with `url` or `service_proxy` is
     sent from this machine, and any other from probe pods inside the cluster.
@@ -66,7 +67,7 @@ def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
         for number, probe in enumerate(probes, 1):
             name = f"{key} #{number}" if len(probes) > 1 else key
             try:
-                request = as_target(probe, name, str(backend), key)
+                request = as_probe(probe, name, str(backend), key)
                 if probe.url:
                     resolved.outside.append(_by_url(context, probe, request, templates[backend]))
                 elif probe.service_proxy:
@@ -80,10 +81,10 @@ def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
     return resolved
 
 
-def from_options(context: ExperimentContext, settings: Settings) -> list[Target]:
+def from_options(context: ExperimentContext, settings: Settings) -> list[Probe]:
     """Return the requests to `--app-url` or, without it, to the reference application of the cluster's provider.
 
-    An HTTP URL gets two targets: one opens a new connection for each request, and one reuses its connection. The list
+    An HTTP URL gets two probes: one opens a new connection for each request, and one reuses its connection. The list
     is empty if there is no URL. It is also empty if the fault must hit a named object (`context.on`), and the reference
     application is not under test.
 
@@ -102,7 +103,7 @@ def from_options(context: ExperimentContext, settings: Settings) -> list[Target]
     if context.on is not None and str(backend) not in map(str, context.applications):
         return []  # an unrelated application must not decide the verdict of an aimed fault
     try:
-        target = Target(
+        probe = Probe(
             name="app",
             kind="app",
             application=str(backend),
@@ -113,12 +114,12 @@ def from_options(context: ExperimentContext, settings: Settings) -> list[Target]
             expect=settings.app_expect,
             interval_s=1 / settings.app_rate,
         )
-        target = _outside(context, target, context.workload().spec.template, by_user=bool(settings.app_url))
+        probe = _outside(context, probe, context.workload().spec.template, by_user=bool(settings.app_url))
     except ValueError as error:
         raise ProbeError(f"--app-url {redact.address(context.external_url)}: {error}") from error
-    if target.protocol != "http":
-        return [target]
-    return [target, msgspec.structs.replace(target, name="app-reused", reuse=True)]
+    if probe.protocol != "http":
+        return [probe]
+    return [probe, msgspec.structs.replace(probe, name="app-reused", reuse=True)]
 
 
 def _service(context: ExperimentContext, key: str) -> Service | None:
@@ -139,12 +140,12 @@ def _service(context: ExperimentContext, key: str) -> Service | None:
     return services[name]
 
 
-def check_definitions(key: str, probes: Collection[Probe], service: Service) -> None:
+def check_definitions(key: str, probes: Collection[PolicyProbe], service: Service) -> None:
     """Raise `ProbeError` if a probe of the Service `key` has no port, or a secret that can't be read."""
     for number, probe in enumerate(probes, 1):
         try:
             service_port(probe, service)
-            as_target(probe)
+            as_probe(probe)
         except ValueError as error:
             raise ProbeError(f"probe {number} of {key} in the policy: {error}") from error
 
@@ -160,7 +161,7 @@ def require_service(key: str, names: Collection[str]) -> None:
         )
 
 
-def service_port(probe: Probe, service: Service) -> ServicePort:
+def service_port(probe: PolicyProbe, service: Service) -> ServicePort:
     """Return the port to which a probe is sent. Raises `ValueError` unless it selects exactly one."""
     ports, matching = service.tcp_ports(), service.tcp_ports(probe.port)
     if len(matching) == 1:
@@ -174,8 +175,8 @@ def service_port(probe: Probe, service: Service) -> ServicePort:
     raise ValueError(f"{problem}; the Service has {choices}")
 
 
-def as_target(probe: Probe, name: str = "", backend: str = "", service: str = "") -> Target:
-    """Return the probe as a target without a URL. Raises `ValueError` if one of its secrets can't be read."""
+def as_probe(probe: PolicyProbe, name: str = "", backend: str = "", service: str = "") -> Probe:
+    """Return the probe as a probe without a URL. Raises `ValueError` if one of its secrets can't be read."""
     headers = {header: _text(value) for header, value in probe.headers.items()}
     if probe.bearer_token:
         headers["Authorization"] = f"Bearer {probe.bearer_token.read()}"
@@ -184,7 +185,7 @@ def as_target(probe: Probe, name: str = "", backend: str = "", service: str = ""
     # Reports use this secret-free form of the probe to suggest a better one, but only for plain in-cluster HTTP.
     example = {"port": probe.port, "method": probe.method, "path": probe.path.partition("?")[0] or "/"}
     is_plain = probe.protocol == "http" and not (probe.url or probe.service_proxy)
-    return Target(
+    return Probe(
         name=name,
         kind="app",
         application=backend,
@@ -204,34 +205,39 @@ def as_target(probe: Probe, name: str = "", backend: str = "", service: str = ""
 
 
 def _inside(
-    context: ExperimentContext, probe: Probe, request: Target, service: Service, namespace: str, template: PodTemplate
-) -> list[Target]:
-    """Return a checked target for each in-cluster route on which the probe can be sent. Raises `ValueError`."""
+    context: ExperimentContext,
+    probe: PolicyProbe,
+    request: Probe,
+    service: Service,
+    namespace: str,
+    template: PodTemplate,
+) -> list[Probe]:
+    """Return a checked probe for each in-cluster route on which the probe can be sent. Raises `ValueError`."""
     addresses = routes.addresses(service, service_port(probe, service), namespace, template)
     path = probe.path or "/" + quote(probe.grpc_service)
-    targets = [
+    probes = [
         msgspec.structs.replace(request, name=f"{route} {request.name}", url=f"{probe.protocol}://{address}{path}")
         for route, address in addresses.items()
         if route in context.internal_routes
     ]
-    if len(targets) > 1:
+    if len(probes) > 1:
         # In a service mesh, drop the routes that a probe pod can't measure, unless that would leave none.
-        targets = placements.usable(context, targets) or targets
-    if not targets:
+        probes = placements.usable(context, probes) or probes
+    if not probes:
         needed = " or ".join(addresses) or "a route to this Service"
         raise ValueError(
             f"the probe can't be sent from inside the cluster: the policy's `inside` list leaves out {needed}; "
             "add it there, or give the probe a `url` or `service_proxy`"
         )
-    for target in targets:
-        _check(target)
+    for probe_request in probes:
+        _check(probe_request)
         # This raises if the request is too large for the in-cluster prober. The result is not needed.
-        inside.request_entry(target)
-    return [health.classify_target(target, template, by_user=True) for target in targets]
+        inside.request_entry(probe_request)
+    return [health.classify_probe(probe, template, by_user=True) for probe in probes]
 
 
-def _by_url(context: ExperimentContext, probe: Probe, request: Target, template: PodTemplate) -> Target:
-    """Return the target for a probe with its own `url`, which is sent from this machine with its TLS settings."""
+def _by_url(context: ExperimentContext, probe: PolicyProbe, request: Probe, template: PodTemplate) -> Probe:
+    """Return the probe for a probe with its own `url`, which is sent from this machine with its TLS settings."""
     tls = Tls(
         ca_file=_file(probe.ca_file),
         cert_file=_file(probe.cert_file),
@@ -239,62 +245,60 @@ def _by_url(context: ExperimentContext, probe: Probe, request: Target, template:
         server_name=probe.server_name or None,
         verify=not probe.insecure_skip_verify,
     )
-    target = msgspec.structs.replace(request, name=f"app {request.name}", url=probe.url, tls=tls)
-    return _outside(context, target, template, by_user=True)
+    probe_request = msgspec.structs.replace(request, name=f"app {request.name}", url=probe.url, tls=tls)
+    return _outside(context, probe_request, template, by_user=True)
 
 
-def _proxy_path(probe: Probe, namespace: str, service: Service) -> str:
+def _proxy_path(probe: PolicyProbe, namespace: str, service: Service) -> str:
     address = f"{probe.service_proxy}:{service.name}:{service_port(probe, service).port}"
     return f"{resource_path('services', namespace)}/{address}/proxy{probe.path or '/'}"
 
 
-def _outside(context: ExperimentContext, target: Target, template: PodTemplate, *, by_user: bool) -> Target:
-    """Return the checked and classified target for a request that is sent from this machine.
+def _outside(context: ExperimentContext, probe: Probe, template: PodTemplate, *, by_user: bool) -> Probe:
+    """Return the checked and classified probe for a request that is sent from this machine.
 
     It gets the cluster's TLS settings and credentials only if its URL goes through the API server's service proxy.
     """
-    target = msgspec.structs.replace(target, outside=True)
-    path = target.url.removeprefix(context.rest.host)
+    probe = msgspec.structs.replace(probe, outside=True)
+    path = probe.url.removeprefix(context.rest.host)
     prefix = SERVICE_PROXY.match(path)
     if prefix is None:
-        _check(target)
-        return health.classify_target(target, template, by_user=by_user)
-    if target.tls != Tls() or any(
-        name.lower().startswith(("authorization", "impersonate-")) for name in target.headers
-    ):
+        _check(probe)
+        return health.classify_probe(probe, template, by_user=by_user)
+    if probe.tls != Tls() or any(name.lower().startswith(("authorization", "impersonate-")) for name in probe.headers):
         raise ValueError(
             "the service proxy uses the cluster's TLS settings and credentials; "
             "remove the probe's own TLS settings and credentials"
         )
     # Check and classify the request as the application sees it, without the prefix of the proxy. Then copy the result
-    # into a target on the API server.
-    direct = msgspec.structs.replace(target, url=f"http://service{path[prefix.end() :]}")
+    # into a probe on the API server.
+    direct = msgspec.structs.replace(probe, url=f"http://service{path[prefix.end() :]}")
     _check(direct)
-    classified = health.classify_target(direct, template, by_user=by_user)
+    classified = health.classify_probe(direct, template, by_user=by_user)
     fields = msgspec.to_builtins(classified)  # only the fields that differ from their defaults
     del fields["url"]
     fields["probe"] += " through the API's service proxy"
     # `to_builtins` uses the serialized keys, some of which differ from the attribute names.
-    attributes = {field.encode_name: field.name for field in msgspec.structs.fields(Target)}
-    return api_target(context, path, service_proxy=True, **{attributes[key]: value for key, value in fields.items()})
+    attributes = {field.encode_name: field.name for field in msgspec.structs.fields(Probe)}
+    return api_probe(context, path, service_proxy=True, **{attributes[key]: value for key, value in fields.items()})
 
 
-def _check(target: Target) -> None:
+def _check(probe: Probe) -> None:
     """Raise ValueError for whatever the prober would reject or ignore."""
-    prepare(target)
-    url = urlsplit(target.url)
-    names = {name.lower() for name in target.headers}
+    prepare(probe)
+    url = urlsplit(probe.url)
+    names = {name.lower() for name in probe.headers}
     if names & COMPUTED_HEADERS:
         raise ValueError("remove the headers Content-Length and Transfer-Encoding: the prober sets them itself")
     if "authorization" in names and url.username is not None:
         raise ValueError(
             "the probe has credentials both in its URL and in its Authorization header; remove one of them"
         )
-    if target.tls != Tls() and url.scheme not in ("https", "grpcs"):
+    if probe.tls != Tls() and url.scheme not in ("https", "grpcs"):
         raise ValueError("TLS settings need an https or grpcs URL; change the probe's URL, or remove the settings")
-    if target.protocol == "tcp" and (http.custom_headers(target) or target.path != "/"):
+    if probe.protocol == "tcp" and (http.custom_headers(probe) or probe.path != "/"):
         raise ValueError("a TCP probe has no path, headers or credentials; remove them")
-    if target.expect and (target.protocol == "grpc" or target.method == "HEAD"):
+    if probe.expect and (probe.protocol == "grpc" or probe.method == "HEAD"):
         raise ValueError("the response to a gRPC or HEAD probe has no body; remove the expected text")
 
 

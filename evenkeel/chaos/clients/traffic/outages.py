@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Sequence
 
 from evenkeel.base.result.measurement import TRAFFIC_KIND
-from evenkeel.base.result.model import Experiment, Target
+from evenkeel.base.result.model import Experiment, RequestResult
 from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD, is_relapse
 from evenkeel.chaos.history.calls import Call
 
@@ -41,6 +41,6 @@ def describe_failures(requests: Sequence[Call]) -> str:
     return ", ".join(f"{count} × {error}" for error, count in errors.most_common(3))
 
 
-def disturbed(experiment: Experiment) -> list[Target]:
+def disturbed(experiment: Experiment) -> list[RequestResult]:
     """Return the named requests of the locustfile of which any failed after the injection."""
-    return [target for target in experiment.targets if target.kind == TRAFFIC_KIND and target.outage_windows]
+    return [request for request in experiment.targets if request.kind == TRAFFIC_KIND and request.outage_windows]

@@ -65,8 +65,8 @@ def _describe(run: ExperimentRun) -> Result:
         name=run.experiment.name,
         fault=run.fault.id,
         title=run.experiment.title,
-        target=run.experiment.target if run.victim is NO_VICTIM else str(run.victim),
-        variant=run.experiment.target,
+        target=run.experiment.variant if run.victim is NO_VICTIM else str(run.victim),
+        variant=run.experiment.variant,
         driver=run.context.cluster.provider if run.fault.requirements.capabilities else "any",
         application=run.context.app,
         verdict=UNKNOWN,  # `Conclusion.result` has the verdict

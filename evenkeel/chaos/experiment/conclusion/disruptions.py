@@ -28,11 +28,11 @@ from evenkeel.chaos.checks.series import OutageSeries
 from evenkeel.chaos.checks.verdict import decide
 from evenkeel.chaos.clients.outages import Interval, Window, overlap
 from evenkeel.chaos.clients.traffic import objectives
-from evenkeel.chaos.history import probe_target
 from evenkeel.chaos.history.cluster_history import SETTLE_S
 from evenkeel.chaos.history.history import History, unapplied
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.record import ExperimentRecord
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Corroboration, Proof, Result, Target
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Corroboration, Proof, RequestResult, Result
 from evenkeel.model.impact.columns import SCENARIOS
 from evenkeel.model.impact.outage_limit import NO_LIMIT, OutageLimit, ServiceClass, ServiceNames, allowed_outage
 
@@ -53,7 +53,7 @@ class ObservedRequest:
     """
 
     row: Row
-    target: probe_target.Target
+    probe: Probe
     needs: frozenset[str] = frozenset()
     inside: bool = False  # True if probe pods send the request, and False if this machine does
     other_ports: tuple[int, ...] = ()  # the ports of the Service that the health check does not cover
@@ -93,10 +93,10 @@ def results(history: History) -> list[Result]:
     Disruptions that caused an outage together share one result. The last result is `REMAINDER`.
     """
     observation: DuringSection = history.section
-    # The outages of each target, grouped by the disruptions that caused them. The empty group means "no known cause".
+    # The outages of each request, grouped by the disruptions that caused them. The empty group means "no known cause".
     groups: dict[Group, dict[str, list[Window]]] = defaultdict(dict)
     for request in observation.requests:
-        name = request.target.name
+        name = request.probe.name
         causes = Causes(observation.disruptions, request.row.name, request.needs)
         groups[()][name] = []
         # A disruption that took a pod of this service gets a result even if it caused no outage.
@@ -117,7 +117,7 @@ def results(history: History) -> list[Result]:
 
 def _severity(result: Result) -> tuple[bool, bool, float]:
     """Return a sort key by which failed results rank above unknown ones, and longer outages above shorter ones."""
-    return result.verdict is FAIL, result.verdict is UNKNOWN, max(target.affected_s for target in result.targets)
+    return result.verdict is FAIL, result.verdict is UNKNOWN, max(request.affected_s for request in result.targets)
 
 
 def _disruption(history: History, group: Group, windows: Mapping[str, Sequence[Window]]) -> Result:
@@ -146,12 +146,12 @@ def _disruption(history: History, group: Group, windows: Mapping[str, Sequence[W
     tested = set()
     if is_single_test and observation.continuous and period.end <= observed.end:
         tested = {service for service in {loss.service for loss in first.losses} if first.tested(service)}
-    targets = []
+    request_results = []
     for request in observation.requests:
-        own_outages = windows.get(request.target.name)
+        own_outages = windows.get(request.probe.name)
         if own_outages is None:
             continue
-        other_outages = _other_windows(observation.series[request.target.name], own_outages)
+        other_outages = _other_windows(observation.series[request.probe.name], own_outages)
         # Outages with another cause overlap this period. This disruption may have contributed to them, so it does not
         # count as a test of the service.
         if overlap(other_outages, period.start, period.end):
@@ -160,7 +160,7 @@ def _disruption(history: History, group: Group, windows: Mapping[str, Sequence[W
                 continue
         is_hit = any(loss.service == request.row.name for loss in first.losses)
         limit = observed_limit(history.policy, request.row, scenarios, is_replicated=is_hit and request.is_replicated)
-        targets.append(_target(history, request, own_outages, period, start, limit))
+        request_results.append(_request_result(history, request, own_outages, period, start, limit))
     tested_rows = [observation.rows[name] for name in sorted(tested) if name in observation.rows]
     tested_workloads = tested_rows[0].workloads if tested_rows else ()  # a rollout names the first of them
     pods = list(dict.fromkeys(loss.pod for disruption in group for loss in disruption.losses))
@@ -169,7 +169,7 @@ def _disruption(history: History, group: Group, windows: Mapping[str, Sequence[W
         name=first.kind.value if len(group) == 1 else "several-at-once",
         fault=SCENARIOS[scenarios[0]].fault if is_single_test else "",
         title=title[0].upper() + title[1:],
-        target=join_truncated([disruption.target for disruption in group], 4),
+        target=join_truncated([disruption.victim for disruption in group], 4),
         variant="observed",
         observed=scenarios,
         application=tested_workloads[0] if first.kind is DisruptionKind.ROLLOUT and tested_workloads else "",
@@ -181,7 +181,7 @@ def _disruption(history: History, group: Group, windows: Mapping[str, Sequence[W
         started=history.clock.format_timestamp(period.start),
         injected=history.clock.format_timestamp(start),
         finished=history.clock.format_timestamp(min(period.end, observed.end)),
-        targets=targets,
+        targets=request_results,
     )
     return _judged(result)
 
@@ -189,14 +189,16 @@ def _disruption(history: History, group: Group, windows: Mapping[str, Sequence[W
 def _remainder(history: History, windows: Mapping[str, Sequence[Window]]) -> Result:
     """Return the result with the outages that have no known cause, and with the checks of the whole observation."""
     period = Interval(history.times.started, history.times.ended)
-    targets = []
+    request_results = []
     for request in history.section.requests:
         limit = observed_limit(history.policy, request.row, ())
-        unexplained = windows[request.target.name]
-        target = _target(history, request, unexplained, period, period.start, limit, whole=True)
+        unexplained = windows[request.probe.name]
+        request_result = _request_result(history, request, unexplained, period, period.start, limit, whole=True)
         samples = POD_SAMPLES_FILE if request.inside else SAMPLES_FILE
         # Keep the timeline only for a request that has such an outage.
-        targets.append(replace(target, samples=samples, timeline=target.timeline if unexplained else []))
+        request_results.append(
+            replace(request_result, samples=samples, timeline=request_result.timeline if unexplained else [])
+        )
     result = Result(
         name=REMAINDER,
         title="The observation, apart from its disruptions",
@@ -205,7 +207,7 @@ def _remainder(history: History, windows: Mapping[str, Sequence[Window]]) -> Res
         started=history.clock.format_timestamp(period.start),
         injected=history.clock.format_timestamp(period.start),
         finished=history.clock.format_timestamp(period.end),
-        targets=targets,
+        targets=request_results,
         unprobed=list(history.experiment.unprobed),
         checks=[*history.record.checks, *objectives.checks(history.policy.objectives, history.objectives)],
         corroboration=Corroboration(
@@ -221,7 +223,7 @@ def _other_windows(series: OutageSeries, own: Sequence[Window]) -> list[Window]:
     return [window for window in series.windows if window.start not in starts]
 
 
-def _target(
+def _request_result(
     history: History,
     request: ObservedRequest,
     windows: Sequence[Window],
@@ -230,30 +232,30 @@ def _target(
     limit: OutageLimit,
     *,
     whole: bool = False,
-) -> Target:
+) -> RequestResult:
     """Judge the outages `windows` of one observed request during `period` against `limit`.
 
     The result's timeline counts from the time `zero`. `whole` says that the period is the entire observation. If data
     of the period had to be dropped, a result that would not fail becomes unknown.
     """
-    series: OutageSeries = history.section.series[request.target.name]
+    series: OutageSeries = history.section.series[request.probe.name]
     buckets = series.timeline(period, zero, _other_windows(series, windows))
     requests = series.requests if whole else sum(bucket.ok + bucket.failed for bucket in buckets)
-    target = evaluate_outage(
-        request.target,
+    request_result = evaluate_outage(
+        request.probe,
         series.outage(windows, period, requests),
         limit,
         history.clock.format_timestamp,
         stops=limit.seconds is None,
         cut_short=bool(windows) and series.still_failing and windows[-1] is series.windows[-1],
     )
-    target = replace(target, timeline=buckets)
+    request_result = replace(request_result, timeline=buckets)
     lacks_timeline = not whole and min(period.end, history.times.ended) > series.timeline_until
     if not lacks_timeline and not series.dropped:
-        return target
-    target = replace(target, cut_short=target.cut_short or (lacks_timeline and bool(windows)))
+        return request_result
+    request_result = replace(request_result, cut_short=request_result.cut_short or (lacks_timeline and bool(windows)))
     reason = "there were too many outages and disruptions to keep them all"
-    return target if target.verdict is FAIL else replace(target, verdict=UNKNOWN, reason=reason)
+    return request_result if request_result.verdict is FAIL else replace(request_result, verdict=UNKNOWN, reason=reason)
 
 
 def observed_limit(
@@ -277,17 +279,17 @@ def observed_limit(
 
 
 def _judged(result: Result) -> Result:
-    """Return `result` with the verdict that follows from its targets and checks."""
-    # For an injected fault, a target without a limit is only informational. Here the user has chosen the service, so an
-    # unknown verdict on it still counts.
-    unlimited = [target for target in result.targets if target.budget_s is None and target.requests]
+    """Return `result` with the verdict that follows from its requests and checks."""
+    # For an injected fault, a request without a limit is only informational. Here the user has chosen the service, so
+    # an unknown verdict on it still counts.
+    unlimited = [request for request in result.targets if request.budget_s is None and request.requests]
     record = ExperimentRecord(
         injected=True,
         proven=True,
         healthy=True,  # the checks say what had not settled
         needs_limit=False,
-        problems=tuple(f"{target.name}: {target.reason}" for target in unlimited if target.verdict is UNKNOWN),
-        targets=tuple(result.targets),
+        problems=tuple(f"{request.name}: {request.reason}" for request in unlimited if request.verdict is UNKNOWN),
+        request_results=tuple(result.targets),
         checks=tuple(result.checks),
     )
     verdict, reason = decide(record)

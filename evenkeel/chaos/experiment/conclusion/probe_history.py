@@ -50,7 +50,7 @@ def add(history: History, clients: Clients) -> History:
                 )
                 for pod in clients.probes.pods
             ],
-            required=[target.public for target in clients.plan.defined.inside],
+            required=[probe.public for probe in clients.plan.defined.inside],
             unprobed_reasons=clients.unprobed_reasons,
         ),
         locust=clients.traffic and clients.traffic.finish(),
@@ -59,7 +59,7 @@ def add(history: History, clients: Clients) -> History:
 
 
 def recording_problems(prober: Prober, recording: ProbeRecording) -> list[str]:
-    """Return the reasons why the recording may be incomplete for all targets."""
+    """Return the reasons why the recording may be incomplete for all probes."""
     if prober.ended_early:
         return [f"the prober process exited before the experiment ended: {prober.ended_early}"]
     if recording.suspended_s is None:

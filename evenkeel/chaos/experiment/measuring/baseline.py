@@ -42,7 +42,7 @@ class Baseline:
 
     prober: Prober | None
     pods: Callable[[], Sequence[ProbePod]]
-    max_age_s: float  # the newest sample of each target may be at most this old
+    max_age_s: float  # the newest sample of each probe may be at most this old
 
     def wait(self, length_s: float, timeout_s: float) -> float:
         """Wait until no probe has failed for `length_s` seconds, and return the monotonic time since which none has.
@@ -70,9 +70,9 @@ class Baseline:
         """
         outside = [] if self.prober is None else [self.prober.recording()]
         intervals = [
-            last_healthy_interval(recording.samples[target.name], target.interval_s)
+            last_healthy_interval(recording.samples[probe.name], probe.interval_s)
             for recording in (*outside, *(pod.recording() for pod in self.pods()))
-            for target in recording.targets
+            for probe in recording.probes
         ]
         steady_intervals = [interval for interval in intervals if interval is not None]
         if len(steady_intervals) < len(intervals) or not steady_intervals:
@@ -108,7 +108,7 @@ def _never_responded(samples: Sequence[Sample]) -> bool:
 
 
 def _failing(recording: ProbeRecording) -> list[str]:
-    """Return a description of each target in `recording` whose probes failed or can't be evaluated."""
+    """Return a description of each probe in `recording` whose probes failed or can't be evaluated."""
     return [
         f"{name} {failures}" for name, samples in recording.samples.items() if (failures := _describe_failures(samples))
     ]

@@ -22,9 +22,9 @@ from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import baseline, cluster_probes, own_traffic, probe_plan, services
 from evenkeel.chaos.experiment.measuring.baseline import Baseline, NoBaselineError
 from evenkeel.chaos.experiment.measuring.probe_plan import ProbePlan
-from evenkeel.chaos.faults.observers import probe_targets, write_url
+from evenkeel.chaos.faults.observers import further_probes, write_url
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.history.probe_target import LONG_TIMEOUT, Target
+from evenkeel.chaos.history.probe import LONG_TIMEOUT, Probe
 from evenkeel.chaos.history.sample import SamplesError, conclusive
 from evenkeel.chaos.safety.rollback import rollback
 from evenkeel.chaos.safety.run_namespace import remove_writes
@@ -63,12 +63,12 @@ class Clients:
                 raise RestError(probe_plan.NO_NODE_MESSAGE)
             defaults = [each if candidates else Candidates([], each.health_checks) for each in plan.defaults]
             choice = default_requests.choose(context, defaults, WARM_UP_S)
-            named = {target.name: target for target in (*choice.targets, *plan.defined.inside)}
-            outside = [*cluster_probes.targets(run), *plan.from_options, *plan.defined.outside]
+            named = {probe.name: probe for probe in (*choice.probes, *plan.defined.inside)}
+            outside = [*cluster_probes.probes(run), *plan.from_options, *plan.defined.outside]
             self.probes = Probes(
                 context,
                 long_timeouts.with_copies(context, list(named.values())) if candidates else [],
-                [*long_timeouts.with_copies(context, outside), *probe_targets(run.fault.observers, context)],
+                [*long_timeouts.with_copies(context, outside), *further_probes(run.fault.observers, context)],
                 candidates,
                 PODS,
                 samples=run.samples_path,
@@ -117,9 +117,9 @@ class Clients:
 
     def await_baseline(self) -> None:
         """Wait for a baseline, unless no probe has failed since the last one. Raises `NoBaselineError`."""
-        # A probe is recorded when it ends, so the newest of a slow target is as old as its response time.
-        targets = (*self.probes.inside, *self.plan.defined.outside)
-        slowest_s = max((target.timeout_s for target in targets if target.kind != LONG_TIMEOUT), default=0)
+        # A probe is recorded when it ends, so the newest of a slow probe is as old as its response time.
+        probes = (*self.probes.inside, *self.plan.defined.outside)
+        slowest_s = max((probe.timeout_s for probe in probes if probe.kind != LONG_TIMEOUT), default=0)
         finder = Baseline(self.prober, lambda: self.probes.pods, max(baseline.MAX_SAMPLE_AGE_S, slowest_s))
         interval = finder.current()
         if self.steady_since == NEVER or self.prober.ended_early or not interval or interval.start > self.steady_since:
@@ -131,13 +131,13 @@ class Clients:
         with suppress(OSError, SamplesError):  # the verdict reports these
             recordings += [self.probes.prober.recording()] if self.probes.prober else []
         return self._rejected + [
-            Sent(target, conclusive(recording.samples[target.name]))
+            Sent(probe, conclusive(recording.samples[probe.name]))
             for recording in recordings
-            for target in recording.targets
+            for probe in recording.probes
         ]
 
 
-def _unserved(run: ExperimentRun, plan: ProbePlan, targets: Iterable[Target]) -> list[str]:
-    reached = {target.application for target in targets}
+def _unserved(run: ExperimentRun, plan: ProbePlan, probes: Iterable[Probe]) -> list[str]:
+    reached = {probe.application for probe in probes}
     has_route = set(run.context.internal_routes) - {routes.DNS}
     return [f"no Service leads to {app}" for app in plan.applications if has_route and str(app) not in reached]

@@ -1,12 +1,12 @@
-"""The requests to the API server and to the reference target, which are sent during every experiment."""
+"""The requests to the API server and to the reference probe, which are sent during every experiment."""
 
 from __future__ import annotations
 
 import msgspec
 
-from evenkeel.chaos.clients.probes.api_server import api_target
+from evenkeel.chaos.clients.probes.api_server import api_probe
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.history.probe_target import REFERENCE, Target
+from evenkeel.chaos.history.probe import REFERENCE, Probe
 from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, RUN_LABEL
 from evenkeel.kube.rest import resource_path
 
@@ -15,20 +15,20 @@ API_READ_PROBE_PATH = "/api/v1/namespaces/kube-system?resourceVersion=0"
 EMPTY_LIST_QUERY = "?resourceVersion=0&fieldSelector=metadata.name%3Devenkeel"  # an empty list, from the cache
 
 
-def targets(run: ExperimentRun) -> list[Target]:
+def probes(run: ExperimentRun) -> list[Probe]:
     """Return the requests. Each write probe creates a ConfigMap with a unique key.
 
     Reads are served from the API server's cache, like those of controllers and kubelets, so they do not need etcd. New
-    and reused connections are separate targets.
+    and reused connections are separate probes.
     """
     context = run.context
     external_urls = context.cluster.external_urls()
     namespace = context.cluster.confined_to
     read = resource_path("pods", namespace) + EMPTY_LIST_QUERY if namespace else API_READ_PROBE_PATH
     probed = [
-        api_target(context, read, name="api-read", kind="api-read"),
-        api_target(context, read, name="api-read-reused", kind="api-read", reuse=True),
-        api_target(
+        api_probe(context, read, name="api-read", kind="api-read"),
+        api_probe(context, read, name="api-read-reused", kind="api-read", reuse=True),
+        api_probe(
             context,
             CONFIG_MAPS_PATH,
             name="api-write",
@@ -41,11 +41,11 @@ def targets(run: ExperimentRun) -> list[Target]:
         ),
     ]
     if not run.tests_control_plane:
-        probed = [msgspec.structs.replace(target, interval_s=LIGHT_API_PROBE_INTERVAL_S) for target in probed]
+        probed = [msgspec.structs.replace(probe, interval_s=LIGHT_API_PROBE_INTERVAL_S) for probe in probed]
     if namespace:  # thousands of ConfigMaps would use up the team's quota, and pod faults do not touch etcd
-        probed = [target for target in probed if target.kind != "api-write"]
+        probed = [probe for probe in probed if probe.kind != "api-write"]
     if external_urls.control:
-        probed.append(Target(name=REFERENCE, kind=REFERENCE, url=external_urls.control))
+        probed.append(Probe(name=REFERENCE, kind=REFERENCE, url=external_urls.control))
     return probed
 
 

@@ -22,7 +22,7 @@ from evenkeel.chaos.experiment.experiment_run import ExperimentRun, affected_nod
 from evenkeel.chaos.experiment.measuring import service_names, services
 from evenkeel.chaos.experiment.steps.preparation import NotStartedError, request_failed, role_advice
 from evenkeel.chaos.history.client_limits import ClientLimits
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.safety import preflight, run_namespace
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.rest import RestError
@@ -42,13 +42,13 @@ class ProbePlan(Struct, frozen=True):
     limits: ClientLimits
     applications: Sequence[Application] = ()
     defined: ProfileProbes = field(default_factory=ProfileProbes)
-    from_options: Sequence[Target] = ()
+    from_options: Sequence[Probe] = ()
     defaults: Sequence[Candidates] = ()
 
     @property
-    def targets(self) -> list[Target]:
+    def probes(self) -> list[Probe]:
         """Every request that may be sent."""
-        defaults = (target for each in self.defaults for target in (*each.pages, *each.health_checks))
+        defaults = (probe for each in self.defaults for probe in (*each.pages, *each.health_checks))
         return [*self.from_options, *self.defined.outside, *self.defined.inside, *defaults]
 
 
@@ -66,7 +66,7 @@ def of_applications(run: ExperimentRun) -> ProbePlan:
         plan = replace(plan, from_options=user_probes.from_options(context, run.settings))
         plan = replace(plan, defaults=list(_defaults(run, plan)) if context.internal_routes else [])
         _require_pods(run, plan)
-        services.require_requests(run, defined, plan.targets)
+        services.require_requests(run, defined, plan.probes)
         _require_secrets(run, plan)
         names = service_names.read(context, run.settings, run.profile)
         updated = run.fault.rolled_out(context)
@@ -82,10 +82,10 @@ def of_applications(run: ExperimentRun) -> ProbePlan:
 def at_half_rate(plan: ProbePlan) -> ProbePlan:
     """Slow down the HTTP requests of the probe pods, which beside other clients could overload the surviving pods."""
 
-    def slowed(targets: Sequence[Target]) -> list[Target]:
+    def slowed(probes: Sequence[Probe]) -> list[Probe]:
         return [
-            default_requests.at_half_rate(target) if target.kind == "app" and target.protocol == "http" else target
-            for target in targets
+            default_requests.at_half_rate(probe) if probe.kind == "app" and probe.protocol == "http" else probe
+            for probe in probes
         ]
 
     defaults = [Candidates(*map(slowed, each)) for each in plan.defaults]
@@ -95,12 +95,12 @@ def at_half_rate(plan: ProbePlan) -> ProbePlan:
 def _defaults(run: ExperimentRun, plan: ProbePlan) -> Iterator[Candidates]:
     context = run.context
     if routes.DNS in context.internal_routes:
-        yield Candidates([], placements.usable(context, [routes.DNS_TARGET]))
+        yield Candidates([], placements.usable(context, [routes.DNS_PROBE]))
     for app in context.applications:
-        if all(target.application != str(app) for target in plan.defined.inside):
+        if all(probe.application != str(app) for probe in plan.defined.inside):
             text = _expected_text(run) if str(app) == context.app else ""
             pages, health_checks = default_requests.candidates(context, app, text=text)
-            is_defined = any(target.application == str(app) for target in plan.targets)
+            is_defined = any(probe.application == str(app) for probe in plan.probes)
             yield Candidates([] if is_defined else pages, health_checks)
 
 
@@ -114,11 +114,11 @@ def _require_pods(run: ExperimentRun, plan: ProbePlan) -> None:
     if not plan.defined.inside:
         return
     health_checks = [check for each in plan.defaults for check in each.health_checks]
-    if len(long_timeouts.with_copies(run.context, [*plan.defined.inside, *health_checks])) > inside.MAX_TARGETS:
+    if len(long_timeouts.with_copies(run.context, [*plan.defined.inside, *health_checks])) > inside.MAX_PROBES:
         raise ProbeError(
-            f"the in-cluster prober supports at most {inside.MAX_TARGETS} probes; shorten the policy's `probes`"
+            f"the in-cluster prober supports at most {inside.MAX_PROBES} probes; shorten the policy's `probes`"
         )
-    if _expected_text(run) and any(target.application == run.context.app for target in plan.defined.inside):
+    if _expected_text(run) and any(probe.application == run.context.app for probe in plan.defined.inside):
         raise ProbeError("--app-expect does not apply to the policy's probes; give them an `expect_text`")
     if not pod_placements(run):
         raise ProbeError(NO_NODE_MESSAGE)
@@ -137,7 +137,7 @@ def _require_secrets(run: ExperimentRun, plan: ProbePlan) -> None:
 def pod_placements(run: ExperimentRun) -> list[Placement]:
     """Return where probe pods can run outside the fault, preferring the victim's node. Raises `RestError`."""
     try:
-        victim = run.fault.select(run.context, run.experiment.target)
+        victim = run.fault.select(run.context, run.experiment.variant)
     except ClusterError as error:
         logger.debug("nothing is known of the victim yet: %s", error)  # the injection reports the error
         return placements.candidates(run.context, ())

@@ -14,7 +14,7 @@ from evenkeel.chaos.clients.outages import SUCCESS_THRESHOLD
 from evenkeel.chaos.clients.probes.probe_pod import MAX_LAG_S, ProbePod
 from evenkeel.chaos.experiment.measuring.clients import Clients
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.history.probe_target import OBSERVED_ONLY_KINDS
+from evenkeel.chaos.history.probe import OBSERVED_ONLY_KINDS
 from evenkeel.chaos.history.sample import ProbeRecording, Sample, SamplesError, conclusive
 
 logger = logging.getLogger("evenkeel.experiments")
@@ -51,10 +51,10 @@ def unsteady(clients: Clients) -> Mapping[str, float]:
 def last_api_failure(clients: Clients) -> float:
     """Return the time of the last failed probe of the API, or negative infinity."""
     probed = (
-        recording.samples[target.name]
+        recording.samples[probe.name]
         for recording in _outside(clients)
-        for target in recording.targets
-        if target.kind.startswith("api-")
+        for probe in recording.probes
+        if probe.kind.startswith("api-")
     )
     return max((sample.scheduled for each in probed for sample in conclusive(each) if not sample.ok), default=-NEVER)
 
@@ -73,7 +73,7 @@ def outage_over(clients: Clients, limit_s: float) -> str:
             return f"{request} has been out for {outage_s:.1f} s"
     now = clock.now()
     recordings = [prober.recording(), *(pod.recording() for pod in _spared_pods(clients))]
-    kinds = {target.kind for recording in recordings for target in recording.targets}
+    kinds = {probe.kind for recording in recordings for probe in recording.probes}
     description = ongoing_outages.exceeded(
         recordings, limit_s, since=clients.steady_since, now=now, ignored=OBSERVED_ONLY_KINDS
     )
@@ -88,12 +88,10 @@ def outage_over(clients: Clients, limit_s: float) -> str:
 def limited_calls(clients: Clients) -> Iterator[LimitedCalls]:
     """Yield the calls of each probe and of each request of the locustfile, with their limits."""
     limits, recordings = clients.plan.limits, _recordings(clients, or_stale=True)
-    for name, target in {target.name: target for recording in recordings for target in recording.targets}.items():
+    for name, probe in {probe.name: probe for recording in recordings for probe in recording.probes}.items():
         calls = [sample for recording in recordings for sample in conclusive(recording.samples.get(name, ()))]
-        services = [target.service] if target.service else limits.services.get(target.application, ())
-        yield LimitedCalls(
-            name, calls, limits.of_probe(clients.run.profile, target).seconds, services, target.interval_s
-        )
+        services = [probe.service] if probe.service else limits.services.get(probe.application, ())
+        yield LimitedCalls(name, calls, limits.of_probe(clients.run.profile, probe).seconds, services, probe.interval_s)
     if clients.traffic is not None:
         for name, requests in clients.traffic.evaluated_requests().items():
             yield LimitedCalls(name, requests, clients.traffic.limit_s)
@@ -118,21 +116,21 @@ def _outside(clients: Clients) -> list[ProbeRecording]:
 
 
 def last_failures(recordings: Sequence[ProbeRecording], without: Collection[str] = ()) -> dict[str, float]:
-    """Return the last failure of each target that has not recovered, except those of the kinds in `without`."""
+    """Return the last failure of each probe that has not recovered, except those of the kinds in `without`."""
     failures: dict[str, float] = {}
     for recording in recordings:
-        for target in recording.targets:
-            samples = conclusive(recording.samples[target.name])
-            if target.kind not in without and not _steady(samples):
+        for probe in recording.probes:
+            samples = conclusive(recording.samples[probe.name])
+            if probe.kind not in without and not _steady(samples):
                 last = max(sample.start for sample in samples if not sample.ok)
-                failures[target.name] = max(last, failures.get(target.name, last))
+                failures[probe.name] = max(last, failures.get(probe.name, last))
     return failures
 
 
 def _steady(samples: Sequence[Sample]) -> bool:
-    """Return whether a target's samples show a stable recovery.
+    """Return whether a probe's samples show a stable recovery.
 
-    The latest samples must all be successes. The target also must not have started to fail more than once recently,
+    The latest samples must all be successes. The probe also must not have started to fail more than once recently,
     because after repeated failures a few successes in a row may be luck.
     """
     recent = [sample for sample in samples if sample.scheduled > samples[-1].scheduled - EPISODE_GAP_S]

@@ -16,9 +16,9 @@ from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import selection
 from evenkeel.chaos.experiment.steps.preparation import NotStartedError
-from evenkeel.chaos.faults.observers import probe_targets
+from evenkeel.chaos.faults.observers import further_probes
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.kube.clusters.cluster import ClusterError
 
 
@@ -26,9 +26,9 @@ class UnmeasuredError(NotStartedError):
     """Nothing would measure the application."""
 
 
-def require_requests(run: ExperimentRun, probes: ProfileProbes, planned: Sequence[Target]) -> None:
+def require_requests(run: ExperimentRun, probes: ProfileProbes, planned: Sequence[Probe]) -> None:
     """Raise `UnmeasuredError` if the fault would hit an application to which none of the `planned` requests goes."""
-    if all(target.application != run.context.app for target in planned):
+    if all(probe.application != run.context.app for probe in planned):
         _refuse(run, probes, [])
 
 
@@ -55,11 +55,11 @@ def _refuse(run: ExperimentRun, probes: ProfileProbes, sent: Sequence[Sent]) -> 
     try:
         if _is_measured_through_caller(run, probes):
             return
-        victim = run.fault.select(context, run.experiment.target)
-        own_probes = probe_targets(run.fault.observers, context)
+        victim = run.fault.select(context, run.experiment.variant)
+        own_probes = further_probes(run.fault.observers, context)
     except ClusterError:
         return  # the injection reports the error
-    if selection.hits_application(run, victim) and all(target.application != context.app for target in own_probes):
+    if selection.hits_application(run, victim) and all(probe.application != context.app for probe in own_probes):
         raise UnmeasuredError(
             f"refused: nothing would measure {context.app} ({_judge(run, context.applications[0], sent).detail}); "
             "define a request to its Service under `probes` in the policy, or pass --app-url"
@@ -87,7 +87,7 @@ def results(
     if run.times.proven == NEVER:
         return [(app, service) for app, service in services if service.evidence is not Evidence.TESTED]
     user_requests = _locust_requests(run, traffic)
-    speaks_http = any(target.protocol != "tcp" for target, _ in sent if target.application == run.context.app)
+    speaks_http = any(probe.protocol != "tcp" for probe, _ in sent if probe.application == run.context.app)
     # The writes of --data test the first application only if it is not an HTTP service.
     user_requests += ["the writes of --data"] if run.settings.data_url and not speaks_http else []
     # The locustfile and --data count as a test of the application that the user has named. They don't count for an
@@ -109,12 +109,12 @@ def _locust_requests(run: ExperimentRun, traffic: UserTraffic | None) -> list[st
 
 def _judge(run: ExperimentRun, app: Application, sent: Sequence[Sent]) -> ServiceResult:
     """Return whether the requests in `sent` have tested `app`, and whether the policy accepts it as untested."""
-    name = next((target.service for target, _ in sent if target.service), f"{app.namespace}/{app.service or app.name}")
+    name = next((probe.service for probe, _ in sent if probe.service), f"{app.namespace}/{app.service or app.name}")
     accepted = run.profile.accepts_untested(name, f"{app.namespace}/{app.name}")
     return replace(served.judge(name, sent, run.context.internal_routes), accepted=accepted)
 
 
 def _to(app: Application, sent: Sequence[Sent]) -> list[Sent]:
     """Return the requests in `sent` that went to `app`; for a custom resource, only those to its named Service."""
-    own = [request for request in sent if request.target.application == str(app)]
-    return [request for request in own if not app.is_custom or request.target.service.endswith(app.service)]
+    own = [request for request in sent if request.probe.application == str(app)]
+    return [request for request in own if not app.is_custom or request.probe.service.endswith(app.service)]

@@ -18,7 +18,7 @@ def refusals(run: ExperimentRun, victim: Victim) -> list[Refusal]:
         ClusterError: The privileged pod for its node is rejected, or a request failed.
     """
     cluster, requirements = run.context.cluster, run.fault.requirements
-    if requirements.capabilities_for(run.experiment.target):
+    if requirements.capabilities_for(run.experiment.variant):
         # Check that the privileged pod on the node would be admitted. Only a run that holds the Lease may change the
         # cluster, so only then is the pod's namespace created, which also tests the rules that apply only there.
         cluster.check_node_access(read_only=not safety_session.holds_lease(cluster))

@@ -107,7 +107,7 @@ def of_footprints(
         refused = refused or cordons.refusals(context, unchecked, is_recheck=is_recheck)
     except cordons.UncheckedError as error:  # a Pending pod costs only time, so the user may accept it
         doubt = str(error)
-    under_test = [target.app for target in targeted(context)]
+    under_test = [app_context.app for app_context in targeted(context)]
     return BlastRadius(
         read_affected(context.rest, footprints, others, confined=confined, under_test=under_test),
         error=doubt,

@@ -73,7 +73,7 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
 def misses(run: ExperimentRun, victim: Victim) -> list[Refusal]:
     """Return a refusal if the fault is meant to test the application, and would hit none of its Ready pods."""
     context = run.context
-    if run.experiment.target not in run.fault.application_targets or selection.is_hit(context, victim):
+    if run.experiment.variant not in run.fault.application_variants or selection.is_hit(context, victim):
         return []
     if victim is run.victim:  # it was accepted earlier, and is being checked again
         return [Refusal(str(victim), f"no longer serves {context.app}", "prepare the fault after that change")]
@@ -221,7 +221,7 @@ def _start_retries(run: ExperimentRun) -> None:
         run.active_session.guard.check()
         retries.check()
 
-    if attempt := run.fault.retried_targets.get(run.experiment.target):
+    if attempt := run.fault.retried_variants.get(run.experiment.variant):
         retries.start(lambda context: attempt(context, run.victim), run.context.with_guard(check, run.monitor.change))
 
 

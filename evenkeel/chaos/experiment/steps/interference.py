@@ -16,7 +16,7 @@ from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.changes import stale_pods
 from evenkeel.chaos.faults.pods import revisions
-from evenkeel.chaos.faults.pods.rolling_update import ROLLBACK_TARGET
+from evenkeel.chaos.faults.pods.rolling_update import ROLLBACK_VARIANT
 from evenkeel.chaos.history.outside_changes import SPEC, Field, Manifest, OutsideChange, Scaling
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.record import Influence, Interference
@@ -115,7 +115,7 @@ def _record_deletions_in_rollout(run: ExperimentRun, context: ExperimentContext)
     lost = revisions.lost_pods([state for at, state in states if at < run.times.rollback_started])
     # `lost` is empty if the rollout explains every removal. That rule does not hold for a rollout that the fault
     # reverses halfway, or for an operator's own rollout.
-    if lost and run.victim.target != ROLLBACK_TARGET and not context.applications[0].is_custom:
+    if lost and run.victim.variant != ROLLBACK_VARIANT and not context.applications[0].is_custom:
         with suppress(ClusterError):
             pods = read_pods(context.rest, context.app_namespace)
             # A pod that its kubelet has evicted remains as a finished pod.
@@ -208,5 +208,5 @@ def _influence(run: ExperimentRun, change: OutsideChange) -> Influence:
         or change.is_operated
         or (change.is_autoscaling and change.scaling is Scaling.UP)
     )
-    targets = [*(run.injection.hit or ()), *(str(edge.caller) for edge in run.context.edges)]
-    return Influence.INVALIDATES if change.reference in targets and not may_be_expected else Influence.DISTURBS
+    victims = [*(run.injection.hit or ()), *(str(edge.caller) for edge in run.context.edges)]
+    return Influence.INVALIDATES if change.reference in victims and not may_be_expected else Influence.DISTURBS

@@ -123,7 +123,7 @@ def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> Experi
         rest,
         _applications(rest, settings, edges),
         edges=list(dict.fromkeys(edges)),
-        target=experiment.target,
+        variant=experiment.variant,
         on=on,
         internal_routes=profile.inside_during(fault.id),
         leader_selector=settings.leader,
@@ -147,11 +147,11 @@ def _bystanders(context: ExperimentContext, fault: Fault) -> Sequence[Applicatio
     That is known only for a built-in fault on pods that Evenkeel injects itself. A fault on a node, a user's own
     experiment file and a change that a test makes may hit any application.
     """
-    has_known_targets = fault.hits_only_pods and fault.is_injected and catalogue.is_built_in(fault)
-    if not has_known_targets:
+    has_known_victims = fault.hits_only_pods and fault.is_injected and catalogue.is_built_in(fault)
+    if not has_known_victims:
         return ()
-    targets = {str(edge.caller) for edge in context.edges} or {target.app for target in targeted(context)}
-    return [app for app in context.applications if str(app) not in targets]
+    victims = {str(edge.caller) for edge in context.edges} or {app_context.app for app_context in targeted(context)}
+    return [app for app in context.applications if str(app) not in victims]
 
 
 def _is_aimed_at_control_plane(context: ExperimentContext, fault: Fault) -> bool:
@@ -216,7 +216,7 @@ def check(run: ExperimentRun) -> None:
     fault = run.fault
     if reason := beyond_namespace(context, fault):
         raise (MissingRightsError if needs_cluster(context, fault) else NotStartedError)(reason)
-    needed = fault.requirements.capabilities_for(run.experiment.target)
+    needed = fault.requirements.capabilities_for(run.experiment.variant)
     for capability in sorted(needed - cluster.capabilities):
         run.not_applicable = f"{fault.id} needs {capability}: {cluster.unsupported_reason(capability)}"
         raise NotStartedError(run.not_applicable)
@@ -335,7 +335,7 @@ def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
     of_fault = fault_permissions(fault.requirements.permissions, context.applications)
     # These variants of a rollout leave a working revision behind, which the rollback need not delete. They must not ask
     # for that permission, because the built-in role `edit` may only read ControllerRevisions.
-    if context.target in fault.targets_with_harmless_revision:
+    if context.variant in fault.variants_with_harmless_revision:
         of_fault = [right for right in of_fault if right.resource != "controllerrevisions" or right.verb == "list"]
     # Without an application, `of_fault` still has a placeholder for its namespace, which is filled in here.
     of_fault = [permission.within(context.cluster.confined_to) for permission in of_fault]

@@ -22,32 +22,32 @@ def check_aim(experiment: Experiment, fault: Fault, on: Aim | None) -> None:
         raise ValueError(f"{experiment.name} can't be aimed at {on}: {advice}")
 
 
-def needs_application(fault: Fault, target: str, on: Aim | None) -> bool:
+def needs_application(fault: Fault, variant: str, on: Aim | None) -> bool:
     """Return whether the fault needs an application even if nothing probes it.
 
     It does if it acts in the application's namespace, is a user's own file, or is aimed (`on`) at pods or workloads. If
-    it is not aimed, it does unless its `target` tests only the control plane.
+    it is not aimed, it does unless its `variant` tests only the control plane.
     """
     namespaces = {permission.namespace for permission in fault.requirements.permissions}
     if APP_NAMESPACE in namespaces or not catalogue.is_built_in(fault):
         return True
     if on is not None:
         return not isinstance(on, NamedNode | NamedZone)
-    return target in fault.application_targets or target not in fault.control_plane_targets
+    return variant in fault.application_variants or variant not in fault.control_plane_variants
 
 
 def select(context: ExperimentContext, fault: Fault) -> Victim:
-    """Return the victim for the context's target. This only reads.
+    """Return the victim for the context's variant. This only reads.
 
     Raises:
         ClusterError: There is no victim, or it is not the object that `context.on` names.
     """
     if isinstance(context.on, NamedNode | NamedZone):
         _require_available(context, context.on)
-    victim = fault.select(context, context.target)
+    victim = fault.select(context, context.variant)
     if context.on is not None and not _is_named(context, context.on, victim):
         raise NoVictimError(
-            f"{fault.id} with the target {context.target} would hit {victim} instead of {context.on}; "
+            f"{fault.id} with the target {context.variant} would hit {victim} instead of {context.on}; "
             "choose another target, or leave out `on`"
         )
     return victim
@@ -93,7 +93,10 @@ def _is_named(context: ExperimentContext, on: Aim, victim: Victim) -> bool:
     if isinstance(on, NamedPod):
         return (victim.kind, victim.namespace, victim.names) == ("Pod", on.namespace, (on.name,))
     if isinstance(on, NamedWorkloads):
-        return all(target.app_namespace == victim.namespace and is_hit(target, victim) for target in targeted(context))
+        return all(
+            app_context.app_namespace == victim.namespace and is_hit(app_context, victim)
+            for app_context in targeted(context)
+        )
     return sorted(victim.nodes) == on.nodes(context.cluster)
 
 
@@ -101,10 +104,10 @@ def hits_application(run: ExperimentRun, victim: Victim) -> bool:
     """Return whether a fault on `victim` disrupts the application under test.
 
     It does if the victim has Ready pods of the application (`replicas`) or is in its namespace. It also does if the
-    experiment's target is meant to test the application, even if it kills no pod, as when it stops the kubelet of the
+    experiment's variant is meant to test the application, even if it kills no pod, as when it stops the kubelet of the
     application's node. That last rule does not apply to a node or zone that the test has named, which may have nothing
     to do with the application.
     """
     is_place_named = isinstance(run.context.on, NamedNode | NamedZone)
-    is_aimed_at_application = run.experiment.target in run.fault.application_targets and not is_place_named
+    is_aimed_at_application = run.experiment.variant in run.fault.application_variants and not is_place_named
     return is_aimed_at_application or bool(victim.replicas) or victim.namespace == run.context.app_namespace

@@ -31,7 +31,7 @@ class ObservedChange(Fault):
     """
 
     title = "observe a change"
-    targets = {"application": "the application that the test changes"}
+    variants = {"application": "the application that the test changes"}
     is_injected = False
     requirements = Requirements(permissions=allow("list", "pods", "", APP_NAMESPACE))
     timing = Timing(observe_s=(0, MAX_SETTLING_S), healthy_within_s=60)
@@ -44,7 +44,7 @@ class ObservedChange(Fault):
         self._before: dict[Application, Manifest] = {}
         self._began = 0.0
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         app = context.applications[0]
         return Victim(app.kind, app.name, app.namespace)
 

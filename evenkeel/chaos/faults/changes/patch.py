@@ -106,7 +106,7 @@ class Patch(Fault):
     """
 
     title = "patch an object"
-    targets = {"object": "the object that the test names"}
+    variants = {"object": "the object that the test names"}
     timing = Timing(observe_s=(0, 120), healthy_within_s=240, verify_timeout_s=120)  # pods may have to terminate
 
     def __init__(
@@ -170,7 +170,7 @@ class Patch(Fault):
             raise ValueError(f"stuck=True needs a patch of a workload's template, and {named.name} gets none")
         self.observers = (Until(_have_rolled_out),)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return the object. Raises `UnprovenError` if the patch, or a part of it, would have no effect."""
         named = self._named
         retry_on_conflict(lambda: self._dry_run(context.rest))

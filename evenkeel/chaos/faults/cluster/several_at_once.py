@@ -28,15 +28,15 @@ from evenkeel.kube.clusters.cluster import Capability
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
 
-PAIR_TARGET = "pair"
-ROLLING_TARGET = "rolling"
+PAIR_VARIANT = "pair"
+ROLLING_VARIANT = "rolling"
 REBOOT_TIMEOUT_S = 90.0
 FAILURE_DETECTION_DELAY_S = 3.0  # a failed node can go undetected this long, and the cluster looks healthy meanwhile
 
 
 def require_spare_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return refusals if the cluster cannot spare both nodes of a pair, or each worker of a rolling reboot."""
-    if victim.target == PAIR_TARGET:
+    if victim.variant == PAIR_VARIANT:
         return node_failures.require_spare_nodes(context, victim)
     cluster_state = context.cluster_state()
     return [refusal for node in victim.nodes for refusal in require_surviving_nodes(cluster_state, [node])]
@@ -44,7 +44,7 @@ def require_spare_nodes(context: ExperimentContext, victim: Victim) -> list[Refu
 
 def footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
     """Return one footprint for a pair, or one for each worker of a rolling reboot."""
-    if victim.target == PAIR_TARGET:
+    if victim.variant == PAIR_VARIANT:
         return node_failures.power_footprints(context, victim)
     return [Footprint(nodes=[node], effect=Effect.STOPPED) for node in victim.nodes]
 
@@ -69,7 +69,7 @@ def one_at_a_time(observation: Observation) -> Check:
 
 
 def _is_rolling(observation: Observation) -> bool:
-    return observation.victim.target == ROLLING_TARGET
+    return observation.victim.variant == ROLLING_VARIANT
 
 
 class SeveralAtOnce(Fault):
@@ -81,12 +81,12 @@ class SeveralAtOnce(Fault):
 
     id = "F-29"
     title = "lose several nodes"
-    targets = {
-        PAIR_TARGET: "the node of etcd's leader and the worker that runs most pods of the application, at once",
-        ROLLING_TARGET: "every worker is rebooted, one after another, each when the cluster is healthy again",
+    variants = {
+        PAIR_VARIANT: "the node of etcd's leader and the worker that runs most pods of the application, at once",
+        ROLLING_VARIANT: "every worker is rebooted, one after another, each when the cluster is healthy again",
     }
-    application_targets = tuple(targets)
-    control_plane_targets = (PAIR_TARGET,)
+    application_variants = tuple(variants)
+    control_plane_variants = (PAIR_VARIANT,)
     requirements = Requirements(
         capabilities={Capability.NODE_POWER},
         permissions=(*node_failures.CONTROL_PLANE_PERMISSIONS, Permission("list", "pods")),
@@ -102,28 +102,28 @@ class SeveralAtOnce(Fault):
         During(lambda observation: [one_at_a_time(observation)] if _is_rolling(observation) else [], pollers=(NODES,)),
     )
     persistence = Persistence(
-        lambda context, victim: victim.target != PAIR_TARGET or node_failures.are_off(context, victim),
-        lambda context, victim: victim.target == PAIR_TARGET and not context.cluster.can_keep_nodes_off,
+        lambda context, victim: victim.variant != PAIR_VARIANT or node_failures.are_off(context, victim),
+        lambda context, victim: victim.variant == PAIR_VARIANT and not context.cluster.can_keep_nodes_off,
     )
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return the node of etcd's leader and the busiest worker for `pair`, and otherwise all workers."""
-        if target == PAIR_TARGET:
+        if variant == PAIR_VARIANT:
             leader = etcd.leadership(context).leader
             worker = node_failures.busiest_worker(context).name
             pair = node_failures.nodes_with_leaders(context, [leader, worker], leader, "Nodes")
-            return msgspec.structs.replace(node_failures.with_lost_replica_count(context, pair), target=target)
+            return msgspec.structs.replace(node_failures.with_lost_replica_count(context, pair), variant=variant)
         nodes = tuple(sorted(node.name for node in context.nodes() if not node.control_plane))
         if len(nodes) < 2:
             raise NoVictimError(
                 f"{context.cluster.name} has {len(nodes)} worker(s); "
                 "a rolling reboot needs at least two: add a worker, or skip this fault"
             )
-        return Victim("Nodes", ", ".join(nodes), nodes=nodes, reason="one after the other", target=target)
+        return Victim("Nodes", ", ".join(nodes), nodes=nodes, reason="one after the other", variant=variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         """Cut the power of a pair, or reboot each worker and return when the last one is back in service."""
-        if victim.target == PAIR_TARGET:
+        if victim.variant == PAIR_VARIANT:
             node_failures.power_off(context, victim)
             return
         for node in victim.nodes:

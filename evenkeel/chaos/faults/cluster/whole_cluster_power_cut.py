@@ -62,9 +62,9 @@ class WholeClusterPowerCut(Fault):
 
     id = "F-30"
     title = "cut the power of the whole cluster"
-    targets = {"all": "every node at once, all on again after a moment"}
-    application_targets = tuple(targets)
-    control_plane_targets = tuple(targets)
+    variants = {"all": "every node at once, all on again after a moment"}
+    application_variants = tuple(variants)
+    control_plane_variants = tuple(variants)
     requirements = Requirements(capabilities={Capability.NODE_POWER}, permissions=(pod_dns.PERMISSION,))
     disruption = FaultDisruption(
         footprints=node_failures.power_footprints,
@@ -74,7 +74,7 @@ class WholeClusterPowerCut(Fault):
     observers = (Poll(dns_poller), Steps(node_failures.failure_steps), Steps(dns_steps))
     checks = (SingleLeader(),)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         nodes = tuple(sorted(node.name for node in context.cluster.nodes()))
         if not nodes:
             raise NoVictimError(f"the provider of {context.cluster.name} lists no nodes to power off; skip this fault")

@@ -30,14 +30,14 @@ class ZoneOutage(Fault):
 
     id = "F-09"
     title = "cut the power of a zone"
-    targets = {
+    variants = {
         "leader": "the zone of etcd's leader; if it runs no pod of the application, the zone that runs most",
         "follower": "of the other zones, the one that runs most pods of the application",
     }
-    application_targets = tuple(targets)
-    control_plane_targets = tuple(targets)
+    application_variants = tuple(variants)
+    control_plane_variants = tuple(variants)
     aims = (NamedZone,)
-    choosing_targets = tuple(targets)
+    choosing_variants = tuple(variants)
     requirements = Requirements(
         capabilities={Capability.NODE_POWER}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )
@@ -47,10 +47,10 @@ class ZoneOutage(Fault):
     checks = (SingleLeader(),)
     persistence = node_failures.POWERED_OFF
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the nodes of the zone that the test names, or else of the best zone for `target`.
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        """Return the nodes of the zone that the test names, or else of the best zone for `variant`.
 
-        The target `follower` excludes the zone of etcd's leader. The target `leader` only prefers that zone: another
+        The variant `follower` excludes the zone of etcd's leader. The variant `leader` only prefers that zone: another
         one is chosen if the application has Ready pods there and none in the leader's zone.
         """
         if isinstance(context.on, NamedZone):
@@ -65,7 +65,7 @@ class ZoneOutage(Fault):
                 "check the nodes' topology.kubernetes.io/zone labels, or skip this fault"
             )
         leader = etcd.leadership(context).leader
-        if target == "leader" and not any(leader in nodes for nodes in zones.values()):
+        if variant == "leader" and not any(leader in nodes for nodes in zones.values()):
             raise NoVictimError(
                 f"etcd is led by {leader!r}, which is in none of the zones {', '.join(sorted(zones))}; use --target "
                 "follower"
@@ -75,7 +75,7 @@ class ZoneOutage(Fault):
                 context, node_failures.nodes_with_leaders(context, sorted(nodes), leader, "Zone", zone)
             )
             for zone, nodes in zones.items()
-            if target == "leader" or leader not in nodes
+            if variant == "leader" or leader not in nodes
         ]
         # Prefer a zone that runs the application, then the zone of etcd's leader, then the zone with the most replicas.
         return min(

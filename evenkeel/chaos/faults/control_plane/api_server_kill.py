@@ -25,11 +25,11 @@ class ApiServerKill(Fault):
 
     id = "F-11"
     title = "kill an API server"
-    targets = {
+    variants = {
         "any": "the API server with the fewest restarts",
         "leader": "the API server on the node of the leading controller manager",
     }
-    control_plane_targets = tuple(targets)
+    control_plane_variants = tuple(variants)
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC}, permissions=(Permission("get", "pods", "", "kube-system"),)
     )
@@ -38,14 +38,14 @@ class ApiServerKill(Fault):
     observers = (Steps(restarts.static_pod_steps),)
     checks = (SingleLeader(), NoOtherRestarts(lambda victim: {victim.name}))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return the API server with the fewest restarts, because the kubelet's back-off grows with each one.
 
         Raises:
             NoVictimError: No suitable API server pod is Ready.
         """
         pods = [pod for pod in context.cluster_state().component(API_SERVER) if pod.ready]
-        if target == "leader":
+        if variant == "leader":
             node = elections.leader(context, "kube-controller-manager").node
             pods = [pod for pod in pods if pod.spec.node_name == node]
         if not pods:

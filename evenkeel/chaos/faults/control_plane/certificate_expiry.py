@@ -65,15 +65,15 @@ class CertificateExpiry(Fault):
 
     id = "F-23"
     title = "let a certificate expire"
-    targets = {"api-server": "the serving certificate of an API server"}
-    control_plane_targets = tuple(targets)
+    variants = {"api-server": "the serving certificate of an API server"}
+    control_plane_variants = tuple(variants)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
     disruption = FaultDisruption(safeguards=(partial(elections.require_standby, component=API_SERVER),))
     timing = Timing(observe_s=(5, 30), verify_timeout_s=60.0)
     checks = (AuditDetects("SYS-17", Stage.BEFORE_EFFECT), AfterRollback(check_renewed))
     persistence = Persistence()
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         addresses = {node.name: node.address for node in context.cluster.nodes()}
         pods = [
             server

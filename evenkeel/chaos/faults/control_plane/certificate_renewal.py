@@ -61,14 +61,14 @@ class CertificateRenewal(Fault):
 
     id = "F-32"
     title = "renew the control plane's certificates"
-    targets = {"all": "every control-plane node, one after the other"}
-    control_plane_targets = tuple(targets)
+    variants = {"all": "every control-plane node, one after the other"}
+    control_plane_variants = tuple(variants)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
     disruption = FaultDisruption(safeguards=(require_quorum_without_each_node,))
     timing = Timing(observe_s=(3, 30), healthy_within_s=300)
     checks = (SingleLeader(graceful_shutdown=True), NoOtherRestarts(restarted_pods), AfterRollback(check_none_expired))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         nodes = members.running_control_planes(context.cluster)
         if len(nodes) < 2:
             raise NoVictimError(

@@ -33,8 +33,8 @@ class ControlPlaneDown(Fault):
 
     id = "F-45"
     title = "stop every API server"
-    targets = {"api-servers": "all API servers, at once"}
-    control_plane_targets = tuple(targets)
+    variants = {"api-servers": "all API servers, at once"}
+    control_plane_variants = tuple(variants)
     requirements = Requirements(capabilities={Capability.NODE_CONSOLE, Capability.NODE_EXEC})
     disruption = FaultDisruption(
         total_loss="every API server stops: nothing can be changed, scheduled or repaired until they are back",
@@ -44,7 +44,7 @@ class ControlPlaneDown(Fault):
     checks = (SingleLeader(), OfProbes(check_api_outage))
     persistence = Persistence()
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return a victim with the API servers' nodes in `members`.
 
         The victim's `nodes` stay empty, because all other pods on those nodes keep running.

@@ -58,8 +58,8 @@ class ControlPlaneLoss(Fault):
 
     id = "F-31"
     title = "lose a control-plane node permanently"
-    targets = {"follower": "the node of an etcd follower", "leader": "the node of etcd's leader"}
-    control_plane_targets = tuple(targets)
+    variants = {"follower": "the node of an etcd follower", "leader": "the node of etcd's leader"}
+    control_plane_variants = tuple(variants)
     requirements = Requirements(
         capabilities={Capability.NODE_DISKS, Capability.NODE_POWER, Capability.NODE_EXEC},
         permissions=(elections.PERMISSION, Permission("delete", "nodes")),
@@ -69,9 +69,9 @@ class ControlPlaneLoss(Fault):
     observers = (Steps(elections.takeover_steps),)
     checks = (SingleLeader(), AfterRollback(member_replacement.check_replaced), AfterRollback(check_all_ready))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        member = member_replacement.select_member(context, target)
-        etcd_leader = member.node if target == "leader" else ""
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        member = member_replacement.select_member(context, variant)
+        etcd_leader = member.node if variant == "leader" else ""
         node = node_failures.nodes_with_leaders(context, member.nodes, etcd_leader)
         return msgspec.structs.replace(node, uids=member.uids, addresses=member.addresses)
 

@@ -21,15 +21,15 @@ class ControllerManagerKill(Fault):
 
     id = "F-12"
     title = "kill the leading controller-manager"
-    targets = {"controller-manager": "kube-controller-manager", "scheduler": "kube-scheduler"}
-    control_plane_targets = tuple(targets)
+    variants = {"controller-manager": "kube-controller-manager", "scheduler": "kube-scheduler"}
+    control_plane_variants = tuple(variants)
     requirements = Requirements(capabilities={Capability.NODE_EXEC}, permissions=(elections.PERMISSION,))
     disruption = FaultDisruption(safeguards=(elections.require_standby,))
     observers = (Steps(elections.takeover_steps),)
     checks = (SingleLeader(), NoOtherRestarts(lambda victim: {f"{victim.name}-{victim.node}"}))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        return elections.leader(context, self.targets[target])
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        return elections.leader(context, self.variants[variant])
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         static_pods.kill(context.cluster, victim, victim.name)

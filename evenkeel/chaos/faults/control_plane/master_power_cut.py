@@ -24,10 +24,10 @@ class ControlPlanePowerCut(Fault):
 
     id = "F-10"
     title = "cut the power of a control-plane node"
-    targets = {"leader": "the node of etcd's leader", "follower": "the node of an etcd follower"}
-    control_plane_targets = tuple(targets)
+    variants = {"leader": "the node of etcd's leader", "follower": "the node of an etcd follower"}
+    control_plane_variants = tuple(variants)
     aims = (NamedNode,)
-    choosing_targets = tuple(targets)
+    choosing_variants = tuple(variants)
     requirements = Requirements(
         capabilities={Capability.NODE_POWER}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )
@@ -37,12 +37,12 @@ class ControlPlanePowerCut(Fault):
     checks = (SingleLeader(),)
     persistence = node_failures.POWERED_OFF
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         if isinstance(context.on, NamedNode):
             if not node_failures.is_control_plane(context, context.on.name):
                 raise NoVictimError(f"{context.on.name} is a worker; use the fault node-power-cut")
             return node_failures.named_with_leaders(context, context.on, "Node")
-        return node_failures.control_plane_node(context, leads_etcd=target == "leader")
+        return node_failures.control_plane_node(context, leads_etcd=variant == "leader")
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         node_failures.power_off(context, victim)

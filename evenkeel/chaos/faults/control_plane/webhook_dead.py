@@ -10,21 +10,21 @@ import secrets
 import msgspec
 
 from evenkeel.chaos.clients import helper_pods
-from evenkeel.chaos.clients.probes.api_server import api_target
+from evenkeel.chaos.clients.probes.api_server import api_probe
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.control_plane import helper_webhook
 from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault, Persistence, Timing, all_changed
 from evenkeel.chaos.faults.fault_checks import AuditDetects, OfProbes, Stage
 from evenkeel.chaos.faults.injection_record import InjectionRecord
-from evenkeel.chaos.faults.observers import Probe
+from evenkeel.chaos.faults.observers import Send
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.result import Check
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 
-POD_CREATE_PROBE = "pod-create"  # the name and kind of the probe target
+POD_CREATE_PROBE = "pod-create"  # the name and kind of the probe
 ENDPOINT_PROPAGATION_S = 2.0  # until every API server knows that the webhook has no endpoint
 
 
@@ -34,10 +34,10 @@ def deploy_webhook(context: ExperimentContext, victim: Victim) -> None:
     helper_webhook.deploy(context, victim.name)
 
 
-def pod_creation_targets(context: ExperimentContext) -> list[Target]:
-    """Return a probe target that creates a pod in a dry run five times a second."""
+def pod_creation_probes(context: ExperimentContext) -> list[Probe]:
+    """Return a probe that creates a pod in a dry run five times a second."""
     return [
-        api_target(
+        api_probe(
             context,
             f"{helper_pods.PODS_PATH}?dryRun=All",
             name=POD_CREATE_PROBE,
@@ -68,8 +68,8 @@ class WebhookDead(Fault):
 
     id = "F-24"
     title = "kill the server of an admission webhook"
-    targets = {"own": "Evenkeel's own webhook with failurePolicy Fail, for the pods of Evenkeel's namespace"}
-    control_plane_targets = tuple(targets)
+    variants = {"own": "Evenkeel's own webhook with failurePolicy Fail, for the pods of Evenkeel's namespace"}
+    control_plane_variants = tuple(variants)
     requirements = Requirements(
         permissions=helper_webhook.PERMISSIONS,
         setup=deploy_webhook,
@@ -77,11 +77,11 @@ class WebhookDead(Fault):
     )
     disruption = FaultDisruption(stopped_probes={POD_CREATE_PROBE})
     timing = Timing(observe_s=(8, 60))
-    observers = (Probe(pod_creation_targets),)
+    observers = (Send(pod_creation_probes),)
     checks = (AuditDetects("SYS-23", Stage.BEFORE_INJECTION), OfProbes(check_admission))
     persistence = Persistence()
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         name = f"evenkeel-webhook-{secrets.token_hex(4)}"
         return Victim("ValidatingWebhookConfiguration", name, reason="Evenkeel's own, with one server")
 

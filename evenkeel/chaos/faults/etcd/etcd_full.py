@@ -56,8 +56,8 @@ class EtcdFull(Fault):
 
     id = "F-16"
     title = "fill etcd up to its quota"
-    targets = {"follower": "through a follower", "leader": "through the leader"}
-    control_plane_targets = tuple(targets)
+    variants = {"follower": "through a follower", "leader": "through the leader"}
+    control_plane_variants = tuple(variants)
     requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
     disruption = FaultDisruption(
         safeguards=(members.require_quorum,),
@@ -68,8 +68,8 @@ class EtcdFull(Fault):
     checks = (AuditDetects("SYS-11", Stage.IN_EFFECT), OfProbes(check_writes), AfterRollback(check_alarms))
     persistence = Persistence()
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        return members.select_pod(context, target)
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        return members.select_pod(context, variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         """Restart the member with a quota just above its database size, and write large keys until it is full."""

@@ -32,15 +32,15 @@ class EtcdMemberKill(Fault):
 
     id = "F-13"
     title = "kill a member of etcd"
-    targets = {"leader": "the leader", "follower": "a follower"}
-    control_plane_targets = tuple(targets)
+    variants = {"leader": "the leader", "follower": "a follower"}
+    control_plane_variants = tuple(variants)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
     disruption = FaultDisruption(safeguards=(members.require_quorum,))
     observers = (Poll(members.leader_poller), Steps(election_steps), Steps(restarts.static_pod_steps))
     checks = (SingleLeader(),)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        return members.select_pod(context, target)
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        return members.select_pod(context, variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         static_pods.kill(context.cluster, victim, "etcd")

@@ -26,15 +26,15 @@ class EtcdMemberLoss(Fault):
 
     id = "F-14"
     title = "lose a member of etcd permanently"
-    targets = {"follower": "a follower", "leader": "the leader"}
-    control_plane_targets = tuple(targets)
+    variants = {"follower": "a follower", "leader": "the leader"}
+    control_plane_variants = tuple(variants)
     requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
     disruption = FaultDisruption(safeguards=(members.require_quorum,))
     timing = Timing(observe_s=(5, 20), healthy_within_s=240)
     checks = (SingleLeader(), AfterRollback(member_replacement.check_replaced))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        return member_replacement.select_member(context, target)
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        return member_replacement.select_member(context, variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         static_pods.keep_down(context.cluster, victim.node, API_SERVER, "etcd")

@@ -30,7 +30,7 @@ def check_fast_failure(record: InjectionRecord) -> list[Check]:
 
 def check_api_outage(record: InjectionRecord) -> list[Check]:
     """Check that no API write was acknowledged during the fault, and that the API responded soon after the rollback."""
-    return [record.check_rejected("api-write"), *(record.check_recovery(target) for target in API_PROBES)]
+    return [record.check_rejected("api-write"), *(record.check_recovery(probe_name) for probe_name in API_PROBES)]
 
 
 def are_stopped(context: ExperimentContext, victim: Victim) -> bool:
@@ -47,8 +47,8 @@ class EtcdQuorumLoss(Fault):
 
     id = "F-15"
     title = "break etcd's quorum"
-    targets = {"leader": "the leader, and as many followers as it takes", "followers": "followers only"}
-    control_plane_targets = tuple(targets)
+    variants = {"leader": "the leader, and as many followers as it takes", "followers": "followers only"}
+    control_plane_variants = tuple(variants)
     requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
     disruption = FaultDisruption(
         total_loss="etcd's quorum: nothing can be written, started, moved or repaired until the rollback",
@@ -58,7 +58,7 @@ class EtcdQuorumLoss(Fault):
     checks = (OfProbes(check_fast_failure), OfProbes(check_api_outage))
     persistence = Persistence(are_stopped)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         leader = members.leader_node(context.cluster)
         nodes = sorted(pod.spec.node_name for pod in context.cluster_state().component("etcd") if pod.ready)
         if len(nodes) < MIN_MEMBERS:
@@ -66,8 +66,8 @@ class EtcdQuorumLoss(Fault):
                 f"etcd has {len(nodes)} Ready pod(s) in kube-system; "
                 f"{MIN_MEMBERS} or more are needed: wait until they are Ready, or skip this fault"
             )
-        # The leader sorts first for the target "leader", and last otherwise. At least half of the members are stopped.
-        preferred = sorted(nodes, key=lambda node: ((node != leader) == (target == "leader"), node))
+        # The leader sorts first for the variant "leader", and last otherwise. At least half of the members are stopped.
+        preferred = sorted(nodes, key=lambda node: ((node != leader) == (variant == "leader"), node))
         stopped = tuple(sorted(preferred[: len(nodes) - len(nodes) // 2]))
         reason = f"{len(stopped)} of {len(nodes)} members" + (", the leader among them" if leader in stopped else "")
         return Victim("Pods", ",".join(f"etcd-{node}" for node in stopped), "kube-system", stopped, reason=reason)

@@ -51,8 +51,8 @@ class EtcdRestore(Fault):
 
     id = "F-33"
     title = "lose all of etcd's data"
-    targets = {"all": "every member, after a snapshot"}
-    control_plane_targets = tuple(targets)
+    variants = {"all": "every member, after a snapshot"}
+    control_plane_variants = tuple(variants)
     requirements = Requirements(capabilities=static_pods.REQUIRED_CAPABILITIES)
     disruption = FaultDisruption(
         total_loss="all of etcd's data: the whole cluster's state goes back to a snapshot",
@@ -62,7 +62,7 @@ class EtcdRestore(Fault):
     timing = Timing(observe_s=(2, 8), healthy_within_s=300, settle_s=12)
     checks = (AfterRollback(check_restored), OfProbes(check_api_outage))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return all members. The UID is etcd's cluster id, and the tag is the snapshot's node and a cluster token.
 
         Raises:

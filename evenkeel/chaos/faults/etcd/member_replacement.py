@@ -32,13 +32,13 @@ STATUS_TIMEOUT_S = 1
 RETRY_INTERVAL_S = 0.3
 
 
-def select_member(context: ExperimentContext, target: str) -> Victim:
+def select_member(context: ExperimentContext, variant: str) -> Victim:
     """Return the leader or a follower, with its member id as the UID and its peer URLs as the addresses.
 
     Raises:
         NoVictimError: No member is named after the selected pod's node.
     """
-    victim = members.select_pod(context, target)
+    victim = members.select_pod(context, variant)
     all_members = members.member_list(context.cluster, victim.node)
     member = next((candidate for candidate in all_members if candidate.name == victim.node), None)
     if member is None:

@@ -40,20 +40,20 @@ class LeaderTerm(msgspec.Struct, frozen=True):
     term: int
 
 
-def select_pod(context: ExperimentContext, target: str) -> Victim:
-    """Return the pod of etcd's leader if `target` is "leader", and otherwise that of the first follower.
+def select_pod(context: ExperimentContext, variant: str) -> Victim:
+    """Return the pod of etcd's leader if `variant` is "leader", and otherwise that of the first follower.
 
     Raises:
         NoVictimError: No such pod is Ready.
         EtcdUnavailableError: etcd has no leader.
     """
     leader = leader_node(context.cluster)
-    wants_leader = target == "leader"
+    wants_leader = variant == "leader"
     pods = sorted((pod for pod in context.cluster_state().component("etcd") if pod.ready), key=lambda pod: pod.name)
     candidates = [pod for pod in pods if (pod.spec.node_name == leader) == wants_leader]
     if not candidates:
         raise NoVictimError(
-            f"etcd's {target} has no Ready pod in kube-system (the leader is {leader!r}); wait until etcd is healthy"
+            f"etcd's {variant} has no Ready pod in kube-system (the leader is {leader!r}); wait until etcd is healthy"
         )
     reason = "leads etcd" if wants_leader else "follows in etcd"
     return Victim.from_pods(candidates[0], container="etcd", reason=reason, leader_of=("etcd",) if wants_leader else ())

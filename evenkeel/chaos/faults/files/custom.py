@@ -81,7 +81,7 @@ def read(path: Path) -> tuple[Experiment, Fault]:
         document = bounded_yaml.load_file(path)
         activities.validate(document)
         if not experiment_file.calls_builtin_fault(document):
-            experiment = Experiment(name=path.stem, title=str(document["title"]), fault=FAULT_ID, target="file")
+            experiment = Experiment(name=path.stem, title=str(document["title"]), fault=FAULT_ID, variant="file")
             return experiment, Custom(document, path)
     except OSError:
         raise
@@ -109,7 +109,7 @@ class Custom(Fault):
     """A user's experiment file as a fault. An instance runs once."""
 
     title = "run a Chaos Toolkit experiment"
-    targets = {"file": "what the file says"}
+    variants = {"file": "what the file says"}
     restores_values = True
 
     def __init__(self, document: Mapping[str, Any], path: Path) -> None:
@@ -140,14 +140,14 @@ class Custom(Fault):
         self.rolled_out = self._rolled_out
         self.persistence = Persistence(self._lasts)
         if SYSTEM_NAMESPACE in self._namespaces or self.irreversible_actions():  # such actions may hit anything
-            self.control_plane_targets = tuple(self.targets)
+            self.control_plane_variants = tuple(self.variants)
         self.disruption = FaultDisruption(
             safeguards=(lambda context, _: victims.exceeded_budgets(context, self._changes),),
             footprints=self._footprints,
             worst_case=self._worst_case,
             lasting_damage=lambda context, data: lasting.refusals(context.rest, self._changes, data),
             namespaces=lambda _: sorted(self._namespaces),
-            only_pods=not self.control_plane_targets and CORDON_ACTIONS.isdisjoint(call.function for call in calls),
+            only_pods=not self.control_plane_variants and CORDON_ACTIONS.isdisjoint(call.function for call in calls),
         )
 
     def irreversible_actions(self) -> list[str]:
@@ -160,7 +160,7 @@ class Custom(Fault):
         named = {(step.arguments.get("ns"), step.arguments.get("name")) for step in self._method}
         return [context.about(app) for app in context.applications if (app.namespace, app.name) in named]
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return a victim that stands for the whole experiment.
 
         Raises `ClusterError` if the file selects another cluster, may force-delete a pod unsafely, or deletes volumes.

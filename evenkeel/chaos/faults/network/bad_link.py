@@ -18,7 +18,7 @@ from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.latency import latency_quantiles
-from evenkeel.chaos.history.probe_target import OBSERVED_ONLY_KINDS
+from evenkeel.chaos.history.probe import OBSERVED_ONLY_KINDS
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.blast_radius import Effect
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
@@ -34,25 +34,27 @@ MIN_PACKETS_TO_EVALUATE = 20  # fewer packets are too small a sample for a perce
 
 
 def check_errors_and_latency(record: InjectionRecord) -> list[Check]:
-    """Check each probe target's error rate and 99th latency percentile during the fault against their limits."""
-    targets = [name for name in record.samples if not name.startswith(OBSERVED_ONLY_KINDS)]
-    return [check for target in targets for check in _check_target(target, record)]
+    """Check each probe's error rate and 99th latency percentile during the fault against their limits."""
+    probe_names = [name for name in record.samples if not name.startswith(OBSERVED_ONLY_KINDS)]
+    return [check for probe_name in probe_names for check in _check_probe(probe_name, record)]
 
 
-def _check_target(target: str, record: InjectionRecord) -> list[Check]:
-    """Check one probe target's percentage of failed requests and its 99th latency percentile during the fault."""
-    samples = record.during(target)
+def _check_probe(probe_name: str, record: InjectionRecord) -> list[Check]:
+    """Check one probe's percentage of failed requests and its 99th latency percentile during the fault."""
+    samples = record.during(probe_name)
     if not samples:
-        return [checked(f"{target}-failed-percent", None, f"{target} was not probed meanwhile")]
+        return [checked(f"{probe_name}-failed-percent", None, f"{probe_name} was not probed meanwhile")]
     failed_percent = 100 * sum(not sample.ok for sample in samples) / len(samples)
     p99_s = latency_quantiles(samples).p99_s
     max_percent = record.limit("failed-percent")
     max_p99_s = record.limit("p99")
-    errors = f"{failed_percent:.2f} % of {len(samples)} requests to {target} failed during the fault"
+    errors = f"{failed_percent:.2f} % of {len(samples)} requests to {probe_name} failed during the fault"
     latency = "no response" if p99_s is None else f"99 % of the responses within {1000 * p99_s:.0f} ms"
     return [
-        checked(f"{target}-failed-percent", failed_percent <= max_percent, f"{errors}, limit {max_percent:g} %"),
-        checked(f"{target}-p99", p99_s is not None and p99_s <= max_p99_s, f"{latency}, limit {1000 * max_p99_s:g} ms"),
+        checked(f"{probe_name}-failed-percent", failed_percent <= max_percent, f"{errors}, limit {max_percent:g} %"),
+        checked(
+            f"{probe_name}-p99", p99_s is not None and p99_s <= max_p99_s, f"{latency}, limit {1000 * max_p99_s:g} ms"
+        ),
     ]
 
 
@@ -65,13 +67,13 @@ class BadLink(Fault):
 
     id = "F-18"
     title = "degrade a node's network link"
-    targets = {
+    variants = {
         "loss": "5 % of the packets are lost, each way",
         "bandwidth": "4 Mbit/s each way",
         "latency": "100 ms of delay each way, with 20 ms of jitter",
         "corruption": "one bit is flipped in 2 % of the frames, each way",
     }
-    application_targets = tuple(targets)
+    application_variants = tuple(variants)
     requirements = Requirements(capabilities={Capability.NETEM})
     disruption = FaultDisruption(
         safeguards=(node_failures.require_spare_nodes,),
@@ -82,15 +84,15 @@ class BadLink(Fault):
     checks = (OfProbes(check_errors_and_latency, in_cluster=True),)
     persistence = Persistence()
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return the busiest worker's link. The victim's `replicas` is 0, because no pod needs to be replaced."""
         worker = node_failures.busiest_worker(context)
-        mechanism = context.cluster.describe_impairment(IMPAIRMENTS[target])
-        reason = f"{self.targets[target]}, made by {mechanism}; {worker.reason}"
-        return Victim("Link", worker.name, nodes=worker.nodes, reason=reason, target=target)
+        mechanism = context.cluster.describe_impairment(IMPAIRMENTS[variant])
+        reason = f"{self.variants[variant]}, made by {mechanism}; {worker.reason}"
+        return Victim("Link", worker.name, nodes=worker.nodes, reason=reason, variant=variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        context.cluster.impair(victim.node, IMPAIRMENTS[victim.target])
+        context.cluster.impair(victim.node, IMPAIRMENTS[victim.variant])
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Return the packet counters of the impairment."""

@@ -64,11 +64,11 @@ class BalancerKill(Fault):
 
     id = "F-20"
     title = "kill the active load balancer"
-    targets = {
+    variants = {
         "machine": "the machine that holds the virtual IP: the standby must detect the failure",
         "process": "the proxy on that machine, without a restart: the machine must release the virtual IP",
     }
-    control_plane_targets = tuple(targets)
+    control_plane_variants = tuple(variants)
     requirements = Requirements(capabilities={Capability.LOAD_BALANCER})
     disruption = FaultDisruption(safeguards=(require_standby,))
     timing = Timing(observe_s=(6, 60), healthy_within_s=60)
@@ -76,14 +76,14 @@ class BalancerKill(Fault):
     checks = (SingleLeader(),)
     persistence = Persistence()
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         holders = context.cluster.active_balancers()
         if len(holders) != 1:
             raise NoVictimError(
                 f"the virtual IP of {context.cluster.name} is held by {holders or 'no load balancer'}; "
                 "wait until exactly one load balancer holds it"
             )
-        kind = MACHINE_VICTIM_KIND if target == "machine" else PROCESS_VICTIM_KIND
+        kind = MACHINE_VICTIM_KIND if variant == "machine" else PROCESS_VICTIM_KIND
         return Victim(kind, holders[0], nodes=(holders[0],), reason="holds the virtual IP")
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

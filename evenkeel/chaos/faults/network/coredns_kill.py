@@ -6,7 +6,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import pod_deletion, pod_dns
 from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.fault import Evidence, Fault
-from evenkeel.chaos.faults.observers import Probe
+from evenkeel.chaos.faults.observers import Send
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.safety.preflight import Refusal
@@ -32,12 +32,12 @@ class CorednsKill(Fault):
 
     id = "F-19"
     title = "kill CoreDNS"
-    targets = {"one": "one of its pods", "all": "all of its pods at once"}
+    variants = {"one": "one of its pods", "all": "all of its pods at once"}
     requirements = Requirements(permissions=pod_deletion.SYSTEM_PERMISSIONS, dry_run=pod_deletion.dry_run)
     disruption = FaultDisruption(safeguards=(require_all_ready,))
-    observers = (*pod_deletion.system_pod_observers(SELECTOR), Probe(pod_dns.dns_targets))
+    observers = (*pod_deletion.system_pod_observers(SELECTOR), Send(pod_dns.dns_probes))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         pods = [pod for pod in pod_deletion.system_pods(context, SELECTOR) if pod.ready]
         if not pods:
             raise NoVictimError(
@@ -46,7 +46,7 @@ class CorednsKill(Fault):
         # Unless probe pods already measure DNS, a pod of the application must do so. Check that this works now.
         if "dns" not in context.internal_routes:
             pod_dns.require_baseline(context)
-        selected = pods if target == "all" else pods[:1]
+        selected = pods if variant == "all" else pods[:1]
         return Victim.from_pods(*selected, reason=f"{len(selected)} of {len(pods)} Ready")
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

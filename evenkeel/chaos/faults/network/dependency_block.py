@@ -13,7 +13,7 @@ from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.kube.clusters.nodes import pod_filter
 
-RESET_TARGET = "reset"
+RESET_VARIANT = "reset"
 RESET_REFUSAL_S = 1.0
 
 
@@ -33,17 +33,17 @@ class DependencyBlock(Fault):
 
     id = "F-49"
     title = "block a caller's traffic to a dependency"
-    targets = {
+    variants = {
         "edges": "the edges that --edge names",
-        RESET_TARGET: "the same, and a block of a test ends by resetting their connections too",
+        RESET_VARIANT: "the same, and a block of a test ends by resetting their connections too",
     }
     requirements = edge_filters.REQUIREMENTS
     disruption = edge_filters.DISRUPTION
     timing = edge_filters.TIMING
     persistence = edge_filters.PERSISTENCE
-    checks = (Ending(_reset, targets=[RESET_TARGET]),)
+    checks = (Ending(_reset, variants=[RESET_VARIANT]),)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         return edge_filters.select(context, Impairment.BLOCK)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

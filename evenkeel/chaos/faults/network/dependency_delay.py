@@ -20,13 +20,13 @@ class DependencyDelay(Fault):
 
     id = "F-50"
     title = "delay a caller's traffic to a dependency"
-    targets = {"edges": "the edges that --edge names"}
+    variants = {"edges": "the edges that --edge names"}
     requirements = edge_filters.REQUIREMENTS
     disruption = edge_filters.DISRUPTION
     timing = edge_filters.TIMING
     persistence = edge_filters.PERSISTENCE
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         return edge_filters.select(context, Impairment.DELAY)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

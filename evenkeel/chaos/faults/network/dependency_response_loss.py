@@ -21,13 +21,13 @@ class DependencyResponseLoss(Fault):
 
     id = "F-54"
     title = "lose a dependency's responses to a caller"
-    targets = {"edges": "the edges that --edge names"}
+    variants = {"edges": "the edges that --edge names"}
     requirements = edge_filters.REQUIREMENTS
     disruption = edge_filters.DISRUPTION
     timing = edge_filters.TIMING
     persistence = edge_filters.PERSISTENCE
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         return edge_filters.select(context, Impairment.RESPONSE_LOSS)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

@@ -31,7 +31,7 @@ def dropped_responses(context: ExperimentContext, victim: Victim) -> dict[str, i
 
 
 def _running_pods(context: ExperimentContext) -> list[Pod]:
-    pods = (pod for target in targeted(context) for pod in target.app_pods())
+    pods = (pod for app_context in targeted(context) for pod in app_context.app_pods())
     return [pod for pod in pods if pod.status.pod_ip and not pod.metadata.deletion_timestamp]
 
 
@@ -61,8 +61,8 @@ class DnsFailure(Fault):
 
     id = "F-53"
     title = "let DNS fail for a workload"
-    targets = {"all": "all pods of the application"}
-    application_targets = tuple(targets)
+    variants = {"all": "all pods of the application"}
+    application_variants = tuple(variants)
     aims = (NamedWorkloads,)
     requirements = Requirements(capabilities={Capability.NODE_EXEC})
     disruption = FaultDisruption(footprints=with_effect(Effect.UNRESPONSIVE), only_pods=True)
@@ -71,7 +71,7 @@ class DnsFailure(Fault):
         escapes=_NewPods, why_no_effect=lambda victim, after: ("" if after[DROPPED] else NO_LOOKUP, False)
     )
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         if not (pods := _running_pods(context)):
             raise NoVictimError(f"{context.app} has no running pod; deploy it or wait for it")
         victim = Victim.from_pods(*pods, tag=secrets.token_hex(4))

@@ -23,7 +23,7 @@ from evenkeel.chaos.faults.network.edge_escapes import EdgeEscapes
 from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.history.probe_target import LONG_TIMEOUT
+from evenkeel.chaos.history.probe import LONG_TIMEOUT
 from evenkeel.chaos.safety.blast_radius import Effect, Footprint
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action

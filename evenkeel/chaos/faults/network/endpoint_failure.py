@@ -40,7 +40,7 @@ NFT_ACTIONS: Mapping[str, str] = {
     "silent": "drop",
     "slow": "numgen random mod 2 < 1 drop",
 }
-"""The nftables statement for packets to the pod, by target."""
+"""The nftables statement for packets to the pod, by variant."""
 FAILURE_DURATION_S = 15.0
 RESPONDING_PODS_OBSERVATION_KEY = "answering"  # the name and the key of the poller
 REQUESTS_PER_POLL = 4
@@ -103,21 +103,21 @@ def check_external_clients(record: InjectionRecord) -> list[Check]:
     return [check_ejected(name, record) for name in record.samples if name.startswith("app")]
 
 
-def check_ejected(target: str, record: InjectionRecord) -> Check:
-    """Check the share of requests to a probe target that failed after the time limit for ejecting the endpoint.
+def check_ejected(probe_name: str, record: InjectionRecord) -> Check:
+    """Check the share of requests to a probe that failed after the time limit for ejecting the endpoint.
 
     The load balancer gets the policy's `taken-out` seconds to stop using the failing pod. From then until the failure
     ends, at most `failed-percent` of the requests may fail.
     """
     limit_s = record.limit("taken-out")
     max_percent = record.limit("failed-percent")
-    name = f"{target}-taken-out"
+    name = f"{probe_name}-taken-out"
     failure_end = min(record.injection_finished, record.injected + FAILURE_DURATION_S)
-    samples = record.sent(target, record.injected + limit_s, failure_end)
+    samples = record.sent(probe_name, record.injected + limit_s, failure_end)
     failed = sum(not sample.ok for sample in samples)
     message = (
-        f"{failed} of {len(samples)} requests to {target} failed later than {limit_s:g} s after the endpoint began to "
-        "fail"
+        f"{failed} of {len(samples)} requests to {probe_name} failed later than {limit_s:g} s after the endpoint "
+        "began to fail"
     )
     if len(samples) < MIN_REQUESTS_TO_EVALUATE:
         return checked(name, None, f"{message}: too few to evaluate")
@@ -133,12 +133,12 @@ class EndpointFailure(Fault):
 
     id = "F-28"
     title = "let a Ready endpoint fail its clients"
-    targets = {
+    variants = {
         "refuses": "connections to the pod are refused",
         "silent": "packets to the pod are dropped, so clients wait until their own timeout",
         "slow": "half of the packets to the pod are dropped and retransmitted, so responses are slow",
     }
-    application_targets = tuple(targets)
+    application_variants = tuple(variants)
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC},
         permissions=(Permission("get", "pods", "", APP_NAMESPACE),),
@@ -150,9 +150,9 @@ class EndpointFailure(Fault):
     checks = (OfProbes(check_external_clients),)
     persistence = Persistence(ends_by_itself=lambda context, victim: True)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         ready = app_pods.ready_pods(context)
-        return Victim.from_pods(ready[0], reason=f"one of {len(ready)} Ready pods of {context.app}", target=target)
+        return Victim.from_pods(ready[0], reason=f"one of {len(ready)} Ready pods of {context.app}", variant=variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         pod = context.pod(victim.namespace, victim.name)
@@ -161,7 +161,7 @@ class EndpointFailure(Fault):
             raise ClusterError(
                 f"can't inject the fault: {victim} was deleted or has no IP address; run the experiment again"
             )
-        shell(context.cluster, victim.node, filter_script(pod_ip, victim.target))
+        shell(context.cluster, victim.node, filter_script(pod_ip, victim.variant))
         clock.sleep(FAILURE_DURATION_S)
         shell(context.cluster, victim.node, f"nft flush chain {NFT_TABLE} forward")
 
@@ -175,10 +175,10 @@ class EndpointFailure(Fault):
         return rollback(remove_filter, f"let clients reach {victim.name} again", context.cluster, {"node": victim.node})
 
 
-def filter_script(pod_ip: str, target: str) -> str:
+def filter_script(pod_ip: str, variant: str) -> str:
     """Return the shell script that filters forwarded TCP packets to a pod. The kubelet's probes are not forwarded."""
     family = "ip6" if ":" in pod_ip else "ip"
-    rule = f"{family} daddr {pod_ip} meta l4proto tcp counter name met {NFT_ACTIONS[target]}"
+    rule = f"{family} daddr {pod_ip} meta l4proto tcp counter name met {NFT_ACTIONS[variant]}"
     return nft_table_script(NFT_TABLE, "  counter met { }\n" + nft_chain("forward", "forward priority -10", [rule]))
 
 

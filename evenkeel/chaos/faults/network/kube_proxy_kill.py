@@ -8,20 +8,20 @@ from __future__ import annotations
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults import node_failures, pod_deletion, pod_dns
 from evenkeel.chaos.faults.fault import Evidence, Fault
-from evenkeel.chaos.faults.observers import Probe
+from evenkeel.chaos.faults.observers import Send
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.kube.clusters.cluster import ClusterError
 
 SELECTOR = "k8s-app=kube-proxy"
 
 
-def worker_dns_targets(context: ExperimentContext) -> list[Target]:
+def worker_dns_probes(context: ExperimentContext) -> list[Probe]:
     """Return a DNS probe from a pod on the worker that loses its kube-proxy; none if there is no such pod."""
     try:
-        return pod_dns.dns_targets(context, node_failures.busiest_worker(context).name)
+        return pod_dns.dns_probes(context, node_failures.busiest_worker(context).name)
     except ClusterError:
         return []
 
@@ -34,14 +34,14 @@ class KubeProxyKill(Fault):
 
     id = "F-07"
     title = "kill kube-proxy"
-    targets = {"worker": "the kube-proxy of the worker that runs most pods of the application"}
+    variants = {"worker": "the kube-proxy of the worker that runs most pods of the application"}
     requirements = Requirements(
         permissions=(*pod_deletion.SYSTEM_PERMISSIONS, Permission("get", "daemonsets", "apps", "kube-system")),
         dry_run=pod_deletion.dry_run,
     )
-    observers = (*pod_deletion.system_pod_observers(SELECTOR), Probe(worker_dns_targets))
+    observers = (*pod_deletion.system_pod_observers(SELECTOR), Send(worker_dns_probes))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         worker = node_failures.busiest_worker(context)
         for pod in pod_deletion.system_pods(context, SELECTOR):
             if pod.ready and pod.spec.node_name == worker.name:

@@ -41,17 +41,17 @@ class Partition(Fault):
 
     id = "F-17"
     title = "partition the network"
-    targets = {
+    variants = {
         "worker": "the worker that runs most pods of the application: its network link goes down",
         "leader": "the node of etcd's leader, from all other nodes",
         "minority-master": "the node of an etcd follower, from all other nodes",
         "halves": "the zone of etcd's leader, from the other zones; its nodes still reach each other",
         "one-way": "the node of etcd's leader: its outbound packets arrive, and its inbound packets are dropped",
     }
-    application_targets = ("worker",)
-    control_plane_targets = ("leader", "minority-master", "halves", "one-way")
+    application_variants = ("worker",)
+    control_plane_variants = ("leader", "minority-master", "halves", "one-way")
     aims = (NamedNode, NamedZone)
-    choosing_targets = ("leader", "minority-master")
+    choosing_variants = ("leader", "minority-master")
     requirements = Requirements(
         capabilities={Capability.NODE_LINK, Capability.PARTITION}, permissions=node_failures.CONTROL_PLANE_PERMISSIONS
     )
@@ -61,22 +61,22 @@ class Partition(Fault):
     checks = (SingleLeader(),)
     persistence = Persistence(is_partitioned)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the node or zone to cut off: the one that the test names, or else the one that `target` describes.
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        """Return the node or zone to cut off: the one that the test names, or else the one that `variant` describes.
 
         The victim's kind tells `inject` what to do. "Link" takes one node's link down, "Network" drops packets in both
         directions, and "Inbound" drops only the packets to the victim.
         """
         on = context.on
-        kind = "Inbound" if target == "one-way" else "Network"
-        if target == "worker" and not isinstance(on, NamedZone):
+        kind = "Inbound" if variant == "one-way" else "Network"
+        if variant == "worker" and not isinstance(on, NamedZone):
             return msgspec.structs.replace(node_failures.failing_node(context), kind=LINK_VICTIM_KIND)
-        if isinstance(on, NamedNode) and target == "halves":
+        if isinstance(on, NamedNode) and variant == "halves":
             raise NoVictimError(f"the target halves cuts off a zone, not {on}; name a zone, or leave out the target")
         if isinstance(on, NamedNode | NamedZone):
             return node_failures.named_with_leaders(context, on, kind)
-        node = node_failures.control_plane_node(context, leads_etcd=target != "minority-master")
-        if target == "halves":
+        node = node_failures.control_plane_node(context, leads_etcd=variant != "minority-master")
+        if variant == "halves":
             return node_failures.nodes_with_leaders(
                 context, _nodes_in_zone_of(context, node.name), node.name, "Network"
             )

@@ -18,7 +18,7 @@ from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.clusters.nodes import pod_filter, timer
 
-DELETED_TARGET = "deleted"
+DELETED_VARIANT = "deleted"
 DISCARD_PORT = 9  # any port would do, because a refusal is a response too
 
 
@@ -31,7 +31,7 @@ def is_cut_off(context: ExperimentContext, victim: Victim) -> bool:
 
 def _footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
     return victim_footprints(
-        context, victim, Effect.DELETED if victim.target == DELETED_TARGET else Effect.UNRESPONSIVE
+        context, victim, Effect.DELETED if victim.variant == DELETED_VARIANT else Effect.UNRESPONSIVE
     )
 
 
@@ -44,11 +44,11 @@ class PodCutOff(Fault):
 
     id = "F-52"
     title = "cut a pod off from the network"
-    targets = {
+    variants = {
         "any": "a Ready pod of the application",
-        DELETED_TARGET: "a Ready pod that is then deleted, so that its connections die as with its node",
+        DELETED_VARIANT: "a Ready pod that is then deleted, so that its connections die as with its node",
     }
-    application_targets = tuple(targets)
+    application_variants = tuple(variants)
     aims = (NamedPod,)
     requirements = dataclasses.replace(unresponsive.REQUIREMENTS, permissions=pod_deletion.APP_PERMISSIONS)
     disruption = dataclasses.replace(unresponsive.DISRUPTION, footprints=_footprints)
@@ -56,9 +56,9 @@ class PodCutOff(Fault):
     observers = unresponsive.OBSERVERS
     persistence = Persistence(is_cut_off)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         pod = app_pods.leaders_first(context)[0]
-        victim = Victim.from_pods(pod, addresses=(pod.status.pod_ip, pod.status.host_ip), target=target)
+        victim = Victim.from_pods(pod, addresses=(pod.status.pod_ip, pod.status.host_ip), variant=variant)
         if pod.spec.host_network:
             raise NoVictimError(
                 f"{victim} has hostNetwork, so it can't be cut off without its node; use partition or process-freeze"
@@ -71,16 +71,16 @@ class PodCutOff(Fault):
         context.cluster.change_node(
             victim.node, _timer_name(uid), pod_filter.cut_off_script(uid), pod_filter.reconnect_script(uid)
         )
-        if victim.target == DELETED_TARGET:
+        if victim.variant == DELETED_VARIANT:
             pod_deletion.delete_pods(context, victim)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Send packets in both directions between the pod and its node, and return how many the filter has dropped.
 
-        The evidence also says whether a connection from the node timed out. For the target `deleted`, it is the pod's
+        The evidence also says whether a connection from the node timed out. For the variant `deleted`, it is the pod's
         UID instead.
         """
-        if victim.target == DELETED_TARGET:  # `inject` deletes the pod only after its filter is in place
+        if victim.variant == DELETED_VARIANT:  # `inject` deletes the pod only after its filter is in place
             return pod_deletion.pod_uids(context, victim)
         pod_ip, node_ip = victim.addresses
         script = f"""\

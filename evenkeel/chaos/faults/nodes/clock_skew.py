@@ -31,13 +31,13 @@ from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
 
 OFFSET_TOLERANCE_S = 30  # a reported time is as old as the last renewal, or as a slow response
 CONTROLLER_MANAGER, SCHEDULER = elections.ELECTED_COMPONENTS
-SKEW_BY_TARGET: Mapping[str, tuple[str, int]] = {
+SKEW_BY_VARIANT: Mapping[str, tuple[str, int]] = {
     "leader-ahead": (CONTROLLER_MANAGER, 3600),
     "leader-behind": (CONTROLLER_MANAGER, -3600),
     "scheduler-ahead": (SCHEDULER, 3600),
     "api-server": (API_SERVER, -600),
 }
-"""The component and its clock offset in seconds, by target."""
+"""The component and its clock offset in seconds, by variant."""
 
 
 def check_no_takeover(observation: Observation) -> list[Check]:
@@ -61,13 +61,13 @@ class ClockSkew(Fault):
 
     id = "F-22"
     title = "skew a component's clock"
-    targets = {
+    variants = {
         "leader-ahead": "the leading controller-manager, one hour ahead",
         "leader-behind": "the leading controller-manager, one hour behind",
         "scheduler-ahead": "the leading scheduler, one hour ahead",
         "api-server": "the API server beside the leading controller-manager, ten minutes behind",
     }
-    control_plane_targets = tuple(targets)
+    control_plane_variants = tuple(variants)
     requirements = Requirements(
         capabilities={Capability.CLOCK, Capability.NODE_EXEC}, permissions=(elections.PERMISSION,)
     )
@@ -77,15 +77,15 @@ class ClockSkew(Fault):
     observers = (Steps(elections.takeover_steps),)
     checks = (SingleLeader(), During(check_no_takeover, pollers=(LEASES,)))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        """Return the target's process. Its `leader_of` is empty, because no takeover is expected."""
-        component, _ = SKEW_BY_TARGET[target]
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        """Return the variant's process. Its `leader_of` is empty, because no takeover is expected."""
+        component, _ = SKEW_BY_VARIANT[variant]
         leader = elections.leader(context, CONTROLLER_MANAGER if component == API_SERVER else component)
-        reason = f"{self.targets[target]}, on {leader.node}"
-        return msgspec.structs.replace(leader, name=component, reason=reason, leader_of=(), target=target)
+        reason = f"{self.variants[variant]}, on {leader.node}"
+        return msgspec.structs.replace(leader, name=component, reason=reason, leader_of=(), variant=variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        _, offset_s = SKEW_BY_TARGET[victim.target]
+        _, offset_s = SKEW_BY_VARIANT[victim.variant]
         context.cluster.skew_clock(victim.node, victim.name, offset_s)
         if not is_skewed(context, victim):
             raise ClusterError(
@@ -106,7 +106,7 @@ class ClockSkew(Fault):
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Return whether the clock of the same process was right before, and is now off by the injected offset."""
-        _, offset_s = SKEW_BY_TARGET[victim.target]
+        _, offset_s = SKEW_BY_VARIANT[victim.variant]
         keys = before.keys() & after.keys()
         return bool(keys) and all(
             abs(before[key]) <= OFFSET_TOLERANCE_S and abs(after[key] - offset_s) <= OFFSET_TOLERANCE_S for key in keys

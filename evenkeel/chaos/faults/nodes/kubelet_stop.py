@@ -21,7 +21,7 @@ from evenkeel.kube.clusters.cluster import Capability, Cluster
 from evenkeel.kube.rest import RestError, quote_name
 from evenkeel.kube.snapshot.views.leases import NODE_LEASE_NAMESPACE
 
-SYSTEMD_UNIT_BY_TARGET = {"kubelet": "kubelet", "runtime": "containerd"}
+SYSTEMD_UNIT_BY_VARIANT = {"kubelet": "kubelet", "runtime": "containerd"}
 KUBELET_TIMEOUT_S = 10.0
 
 
@@ -44,11 +44,11 @@ class KubeletStop(Fault):
 
     id = "F-06"
     title = "stop a node's agent"
-    targets = {
+    variants = {
         "kubelet": "the kubelet of the worker that runs most pods of the application",
         "runtime": "that worker's container runtime",
     }
-    application_targets = tuple(targets)
+    application_variants = tuple(variants)
     aims = (NamedNode,)
     requirements = Requirements(
         capabilities={Capability.NODE_SERVICES},
@@ -62,7 +62,7 @@ class KubeletStop(Fault):
     observers = (Steps(node_failures.failure_steps), Until(pods_replaced))
     persistence = Persistence()
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return the systemd unit to stop on the chosen node: its kubelet or its container runtime.
 
         The node is the one that the test names, or else the worker with the most Ready pods of the application. The
@@ -72,7 +72,7 @@ class KubeletStop(Fault):
         worker = node_failures.chosen_node(context)
         return Victim(
             "Service",  # a systemd unit, not a Kubernetes Service
-            SYSTEMD_UNIT_BY_TARGET[target],
+            SYSTEMD_UNIT_BY_VARIANT[variant],
             nodes=worker.nodes,
             spares_application=not worker.replicas,
             reason=f"of {worker.name}, which {worker.reason}" if worker.reason else f"of {worker.name}",
@@ -83,7 +83,7 @@ class KubeletStop(Fault):
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
         """Return whether the kubelet renews its node's Lease, or whether it can list the runtime's pods."""
-        if victim.name == SYSTEMD_UNIT_BY_TARGET["kubelet"]:
+        if victim.name == SYSTEMD_UNIT_BY_VARIANT["kubelet"]:
             return {f"Lease {NODE_LEASE_NAMESPACE}/{victim.node}": _lease_state(context, victim.node)}
         return {f"running pods of {victim.node}": _runtime_state(context, victim.node)}
 

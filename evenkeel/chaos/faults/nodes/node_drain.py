@@ -23,7 +23,7 @@ from evenkeel.chaos.safety.preflight import Permission, Refusal
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 
 DRAIN_TIMEOUT_S = 180.0
-BLOCKED_TARGET = "blocked"
+BLOCKED_VARIANT = "blocked"
 POLLER_NAME = "evictable-pods"
 _REFUSED = "evictions that a budget refused"
 
@@ -31,11 +31,11 @@ _REFUSED = "evictions that a budget refused"
 def require_drainable(context: ExperimentContext, victim: Victim) -> list[Refusal]:
     """Return a refusal for each budget that allows no eviction now, and for each pod without a controller.
 
-    For the target `blocked`, the rule for budgets is reversed: the drain is refused unless a budget would block it.
+    For the variant `blocked`, the rule for budgets is reversed: the drain is refused unless a budget would block it.
     """
     pods = evictable(context.rest, victim.node)
     refusals = app_pods.exhausted_budgets(context, pods)
-    if victim.target == BLOCKED_TARGET:
+    if victim.variant == BLOCKED_VARIANT:
         observed = "no PodDisruptionBudget would block its drain"
         refusals = [] if refusals else [Refusal(f"Node {victim.node}", observed, "see `kubectl get pdb -A`")]
     advice = "an eviction would delete it permanently: move it or delete it by hand"
@@ -53,7 +53,7 @@ def eviction_footprints(context: ExperimentContext, victim: Victim) -> list[Foot
     namespaces = sorted({pod.namespace for pod in pods})
     budgets = [budget for namespace in namespaces for budget in app_pods.binding_budgets(context.rest, namespace)]
     # The test may relax or delete the budgets that block the drain, so don't count on those to protect any pod.
-    if victim.target == BLOCKED_TARGET:
+    if victim.variant == BLOCKED_VARIANT:
         budgets = [budget for budget in budgets if not app_pods.is_exhausted(budget)]
     return [Footprint(uids={pod.metadata.uid for pod in pods}, budgets=budgets)]
 
@@ -69,7 +69,7 @@ def retry_evictions(context: ExperimentContext, victim: Victim) -> Evidence:
 
 def blocked_drain_poller(context: ExperimentContext) -> Poller | None:
     """Return a poller for the number of pods that a blocked drain has yet to evict."""
-    if context.target != BLOCKED_TARGET:
+    if context.variant != BLOCKED_VARIANT:
         return None
     node = node_failures.chosen_node(context).node
     return Poller(POLLER_NAME, lambda: {f"evictable/{node}": len(evictable(context.rest, node))}, 0.5)
@@ -81,7 +81,7 @@ def node_emptied_steps(observation: Observation) -> list[RecoveryStep]:
     The step is required only for a blocked drain. In a normal drain, `inject` has already waited for an empty node.
     """
     node = observation.victim.node
-    if observation.victim.target == BLOCKED_TARGET:
+    if observation.victim.variant == BLOCKED_VARIANT:
         at = observation.first_time(f"evictable/{node}", lambda count: count == 0)
         return [RecoveryStep("acted", at, "node-emptied", f"the last pod left {node}", poller=POLLER_NAME, timed=False)]
     emptied = replacements.event_times(observation).get(replacements.ALL_PODS_DELETED_EVENT)
@@ -102,13 +102,13 @@ class NodeDrain(Fault):
 
     id = "F-08"
     title = "drain a worker"
-    targets = {
-        **node_failures.WORKER_TARGET,
-        BLOCKED_TARGET: "only in `chaos.fault`: a budget must refuse an eviction, which is retried during the block",
+    variants = {
+        **node_failures.WORKER_VARIANT,
+        BLOCKED_VARIANT: "only in `chaos.fault`: a budget must refuse an eviction, which is retried during the block",
     }
-    application_targets = tuple(targets)
+    application_variants = tuple(variants)
     aims = (NamedNode,)
-    retried_targets = {BLOCKED_TARGET: retry_evictions}
+    retried_variants = {BLOCKED_VARIANT: retry_evictions}
     requirements = Requirements(
         permissions=(
             Permission("patch", "nodes"),
@@ -126,13 +126,13 @@ class NodeDrain(Fault):
     observers = (Poll(blocked_drain_poller), Steps(node_failures.untimed_failure_steps), Steps(node_emptied_steps))
     persistence = Persistence(is_cordoned, keeps_disrupting=False)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        return replace(node_failures.chosen_node(context), target=target)
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        return replace(node_failures.chosen_node(context), variant=variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         """Cordon and drain the node, and return when it is empty. A blocked drain leaves that to its retries."""
         cordon(context.rest, victim.node)
-        if victim.target != BLOCKED_TARGET:
+        if victim.variant != BLOCKED_VARIANT:
             evict_all(context.rest, victim.node, DRAIN_TIMEOUT_S)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
@@ -146,7 +146,7 @@ class NodeDrain(Fault):
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
         """Return whether the node became cordoned, and is empty or, in a blocked drain, had an eviction refused."""
-        if victim.target == BLOCKED_TARGET:
+        if victim.variant == BLOCKED_VARIANT:
             key = _cordon_key(victim)
             return (before[key], after[key]) == ("yes", "no") and bool(after.get(_REFUSED))
         return all_changed(before, after, to=["no", "none"])

@@ -33,14 +33,14 @@ class NodePodsKill(Fault):
 
     id = "F-03"
     title = "kill all pods of the application on one node"
-    targets = {"kill": "with no time to shut down, on the worker that runs most of them"}
-    application_targets = tuple(targets)
+    variants = {"kill": "with no time to shut down, on the worker that runs most of them"}
+    application_variants = tuple(variants)
     aims = (NamedNode,)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS, dry_run=pod_deletion.dry_run)
     disruption = FaultDisruption(safeguards=(require_unexhausted_budgets,))
     observers = (Steps(replacements.replacement_steps),)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         worker = node_failures.chosen_node(context)
         pods = [pod for pod in app_pods.ready_pods(context) if pod.spec.node_name == worker.name]
         if not pods:

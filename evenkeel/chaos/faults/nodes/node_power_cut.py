@@ -32,8 +32,8 @@ class NodePowerCut(Fault):
 
     id = "F-04"
     title = "cut the power of a worker"
-    targets = node_failures.WORKER_TARGET
-    application_targets = tuple(targets)
+    variants = node_failures.WORKER_VARIANT
+    application_variants = tuple(variants)
     aims = (NamedNode,)
     requirements = Requirements(capabilities={Capability.NODE_POWER})
     disruption = node_failures.POWER_DISRUPTION
@@ -41,7 +41,7 @@ class NodePowerCut(Fault):
     observers = (Steps(node_failures.failure_steps), Until(is_noticed))
     persistence = node_failures.POWERED_OFF
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         if isinstance(context.on, NamedNode) and node_failures.is_control_plane(context, context.on.name):
             raise NoVictimError(f"{context.on.name} is a control-plane node; use the fault master-power-cut")
         return node_failures.chosen_node(context)

@@ -32,15 +32,15 @@ class NodeReboot(Fault):
 
     id = "F-05"
     title = "reboot a worker"
-    targets = node_failures.WORKER_TARGET
-    application_targets = tuple(targets)
+    variants = node_failures.WORKER_VARIANT
+    application_variants = tuple(variants)
     aims = (NamedNode,)
     requirements = Requirements(capabilities={Capability.NODE_POWER})
     disruption = node_failures.POWER_DISRUPTION
     timing = Timing(observe_s=(8, 460))
     observers = (Steps(node_failures.failure_steps), Until(node_is_back))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         return node_failures.failing_node(context)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

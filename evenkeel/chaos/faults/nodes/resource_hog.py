@@ -35,10 +35,10 @@ from evenkeel.kube.clusters.cluster import Capability, Cluster
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.rest import quote_name
 
-CPU_TARGET = "cpu"
-MEMORY_TARGET = "memory"
-DISK_TARGET = "disk"
-INODES_TARGET = "inodes"
+CPU_VARIANT = "cpu"
+MEMORY_VARIANT = "memory"
+DISK_VARIANT = "disk"
+INODES_VARIANT = "inodes"
 HOG_POD_ROLE = "hog"  # the role of the helper pod
 METRICS_API_PATH = "/apis/metrics.k8s.io/v1beta1"
 HOG_DURATION_S = 120  # the pod exits by itself, even if Evenkeel is killed
@@ -65,8 +65,8 @@ def hog_steps(observation: Observation) -> list[RecoveryStep]:
     states = _hog_states(observation)
     victim = observation.victim
     terminated = next((at for at, state in states if state.startswith(TERMINATED_STATES)), None)
-    text = f"the {'kernel' if victim.target == MEMORY_TARGET else 'kubelet'} terminated the hog"
-    poller = helper_pods.role_poller_name(HOG_POD_ROLE) if victim.target in (MEMORY_TARGET, DISK_TARGET) else ""
+    text = f"the {'kernel' if victim.variant == MEMORY_VARIANT else 'kubelet'} terminated the hog"
+    poller = helper_pods.role_poller_name(HOG_POD_ROLE) if victim.variant in (MEMORY_VARIANT, DISK_VARIANT) else ""
     return [
         *(
             RecoveryStep("detected", at, "hog-seen", f"{victim.tag}: {state}")
@@ -83,7 +83,7 @@ def check_isolation(observation: Observation) -> list[Check]:
     node = observation.victim.node
     pod_count = neighbours.count_on_node(observation.context, node)
     unharmed = neighbours.check_unharmed(neighbours.disruptions(observation), pod_count, node, observation.injected)
-    return [unharmed, check_cannot_start(observation)] if observation.victim.target == INODES_TARGET else [unharmed]
+    return [unharmed, check_cannot_start(observation)] if observation.victim.variant == INODES_VARIANT else [unharmed]
 
 
 def check_cannot_start(observation: Observation) -> Check:
@@ -100,11 +100,11 @@ def check_cannot_start(observation: Observation) -> Check:
 def is_exhausting(context: ExperimentContext, victim: Victim) -> bool:
     """Return whether the fault is still in place.
 
-    A CPU hog must still run. With the target `inodes`, the helper pod must still be unable to start. The memory and
+    A CPU hog must still run. With the variant `inodes`, the helper pod must still be unable to start. The memory and
     disk hogs are meant to be terminated, so the result is always True for them.
     """
     running = helper_pods.pod_state(context.pod(NAMESPACE, victim.tag)) == "Running"
-    return {CPU_TARGET: running, INODES_TARGET: not running}.get(victim.target, True)
+    return {CPU_VARIANT: running, INODES_VARIANT: not running}.get(victim.variant, True)
 
 
 class ResourceHog(Fault):
@@ -116,15 +116,15 @@ class ResourceHog(Fault):
 
     id = "F-21"
     title = "exhaust a worker's resources"
-    targets = {
-        CPU_TARGET: "one busy thread for each of the worker's cores",
-        MEMORY_TARGET: f"a pod that allocates {_MEMORY_ALLOCATED} with a limit of {_MEMORY_LIMIT}",
-        DISK_TARGET: f"a pod that writes its log past a limit of {_DISK_LIMIT}",
-        INODES_TARGET: "no inode is left for the container runtime's state",
+    variants = {
+        CPU_VARIANT: "one busy thread for each of the worker's cores",
+        MEMORY_VARIANT: f"a pod that allocates {_MEMORY_ALLOCATED} with a limit of {_MEMORY_LIMIT}",
+        DISK_VARIANT: f"a pod that writes its log past a limit of {_DISK_LIMIT}",
+        INODES_VARIANT: "no inode is left for the container runtime's state",
     }
-    application_targets = tuple(targets)
+    application_variants = tuple(variants)
     requirements = Requirements(
-        target_capabilities={INODES_TARGET: {Capability.NODE_EXEC}},
+        variant_capabilities={INODES_VARIANT: {Capability.NODE_EXEC}},
         permissions=(*helper_pods.PERMISSIONS, Permission("get", "pods", "metrics.k8s.io", NAMESPACE)),
         setup=provide_images,
         dry_run=lambda context, victim: helper_pods.dry_run(context.rest, _hog_spec(context, victim)),
@@ -139,23 +139,23 @@ class ResourceHog(Fault):
     checks = (During(check_isolation, pollers=(neighbours.POLLER_NAME, helper_pods.role_poller_name(HOG_POD_ROLE))),)
     persistence = Persistence(is_exhausting)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        if target == CPU_TARGET:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        if variant == CPU_VARIANT:
             _require_metrics(context)
         worker = node_failures.busiest_worker(context)
-        reason = f"{self.targets[target]}; {worker.reason}"
-        pod_name = f"{HOG_POD_ROLE}-{target}-{secrets.token_hex(4)}"
-        return msgspec.structs.replace(worker, reason=reason, target=target, tag=pod_name)
+        reason = f"{self.variants[variant]}; {worker.reason}"
+        pod_name = f"{HOG_POD_ROLE}-{variant}-{secrets.token_hex(4)}"
+        return msgspec.structs.replace(worker, reason=reason, variant=variant, tag=pod_name)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        if victim.target == INODES_TARGET:
+        if victim.variant == INODES_VARIANT:
             inodes.exhaust(context.cluster, victim.node, victim.tag)
         helper_pods.create_pod(context.rest, victim.tag, HOG_POD_ROLE, _hog_spec(context, victim), victim.node)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        if victim.target == CPU_TARGET:
+        if victim.variant == CPU_VARIANT:
             return {f"cores used by {victim.tag}": _cores_used(context, victim)}
-        if victim.target == INODES_TARGET:
+        if victim.variant == INODES_VARIANT:
             free = inodes.free_inodes(context.cluster, victim.node)
             return {f"free inodes of {inodes.RUNTIME_DIRECTORY} on {victim.node}": free}
         return {f"pod {victim.tag}": helper_pods.pod_state(context.pod(NAMESPACE, victim.tag))}
@@ -164,16 +164,16 @@ class ResourceHog(Fault):
         """Return whether the CPU hog uses CPU, the inodes have run out, or the memory or disk hog was terminated."""
         [old] = before.values()
         [new] = after.values()
-        if victim.target == CPU_TARGET:
+        if victim.variant == CPU_VARIANT:
             return bool(new - old >= MIN_CORES_USED)
-        if victim.target == INODES_TARGET:
+        if victim.variant == INODES_VARIANT:
             return bool(old > MAX_FREE_INODES >= new)
         return str(new).startswith(TERMINATED_STATES)
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
         arguments: dict[str, Any] = {"pod": victim.tag, "node": "", "total_inodes": 0}
         text = f"delete pod {victim.tag}"
-        if victim.target == INODES_TARGET:
+        if victim.variant == INODES_VARIANT:
             arguments |= {"node": victim.node, "total_inodes": inodes.total_inodes(context.cluster, victim.node)}
             text = f"restore the inodes of {victim.node}, and {text}"
         return rollback(stop_hog, text, context.cluster, arguments)
@@ -195,15 +195,15 @@ def _hog_states(observation: Observation) -> list[tuple[float, str]]:
 def _hog_spec(context: ExperimentContext, victim: Victim) -> dict[str, Any]:
     """Return the spec of the hog's pod. For inodes it is an idle pod, which only shows that no pod can start."""
     timeout = ("--timeout", f"{HOG_DURATION_S}s")
-    if victim.target == CPU_TARGET:
+    if victim.variant == CPU_VARIANT:
         node = next(node for node in context.nodes() if node.name == victim.node)
         threads = max(1, int((node.status.capacity or {}).get("cpu", "1")))
         command = [helper_pods.STRESS_BINARY, "--cpu", str(threads), *timeout]
         return helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER_IMAGE, command)
-    if victim.target == MEMORY_TARGET:
+    if victim.variant == MEMORY_VARIANT:
         command = [helper_pods.STRESS_BINARY, "--vm", "1", "--vm-bytes", _MEMORY_ALLOCATED, *timeout]
         return helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER_IMAGE, command, {"memory": _MEMORY_LIMIT})
-    if victim.target == DISK_TARGET:
+    if victim.variant == DISK_VARIANT:
         command = ["/agnhost", "logs-generator", f"--log-lines-total={_LOG_LINES}", f"--run-duration={HOG_DURATION_S}s"]
         return helper_pods.pod_spec(helper_pods.AGNHOST_IMAGE, command, {"ephemeral-storage": _DISK_LIMIT})
     return helper_pods.pod_spec(helper_pods.AGNHOST_IMAGE, ["/agnhost", "pause"])
@@ -213,7 +213,7 @@ def _require_metrics(context: ExperimentContext) -> None:
     if context.rest.find(METRICS_API_PATH, dict) is None:
         raise NoVictimError(
             f"{context.cluster.name} has no metrics API, which is needed to verify the CPU usage: install "
-            f"metrics-server, or use --target {MEMORY_TARGET}"
+            f"metrics-server, or use --target {MEMORY_VARIANT}"
         )
 
 

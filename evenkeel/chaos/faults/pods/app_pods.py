@@ -46,16 +46,16 @@ def ready_pods(context: ExperimentContext, sort_key: Callable[[Pod], Any] = lamb
 
 def labelled_pods(context: ExperimentContext, labels: str) -> list[Pod]:
     """Return the pods of the targeted applications that match a label selector now. Raises `RestError`."""
-    own = {pod.metadata.uid for target in targeted(context) for pod in target.app_pods()}
+    own = {pod.metadata.uid for app_context in targeted(context) for pod in app_context.app_pods()}
     return [pod for pod in pods_with(context.rest, context.app_namespace, labels) if pod.metadata.uid in own]
 
 
-def labelled_victim(context: ExperimentContext, labels: str, target: str) -> Victim:
+def labelled_victim(context: ExperimentContext, labels: str, variant: str) -> Victim:
     """Return all `labelled_pods` as one victim. Raises `ClusterError` if there is none, or one must not be hit."""
     pods = labelled_pods(context, labels)
     if not pods or any(map(why_not_selectable, pods)) or any(map(context.is_lost_to_others, pods)):
         raise NoVictimError(f"{context.on} must be Ready, controlled, and spared by other faults; wait until they are")
-    return Victim.from_pods(*pods, reason=f"all with {labels}", target=target)
+    return Victim.from_pods(*pods, reason=f"all with {labels}", variant=variant)
 
 
 def leaders_first(context: ExperimentContext) -> list[Pod]:

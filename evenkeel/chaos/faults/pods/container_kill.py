@@ -47,8 +47,8 @@ class ContainerKill(Fault):
 
     id = "F-02"
     title = "kill a container"
-    targets = {"any": "the default container, as for kubectl, of the application's Ready pod with the fewest restarts"}
-    application_targets = tuple(targets)
+    variants = {"any": "the default container, as for kubectl, of the application's Ready pod with the fewest restarts"}
+    application_variants = tuple(variants)
     aims = (NamedPod, LabelledPods, NamedWorkloads)
     requirements = Requirements(
         capabilities={Capability.NODE_EXEC},
@@ -61,7 +61,7 @@ class ContainerKill(Fault):
     timing = Timing(verify_timeout_s=60.0)
     observers = (Poll(other_pods_poller), Steps(restarts.app_pod_steps))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return the pod with the fewest restarts, because the kubelet's back-off grows with each one.
 
         If the test names several workloads, one such pod of each is returned. If it names labels, those select the
@@ -71,7 +71,7 @@ class ContainerKill(Fault):
             NoVictimError: No pod is Ready, or the selected pod reports no running container.
         """
         if isinstance(context.on, LabelledPods):
-            return app_pods.labelled_victim(context, context.on.labels, target)
+            return app_pods.labelled_victim(context, context.on.labels, variant)
         by_workload = [app_pods.ready_pods(app, lambda pod: (pod.restarts, pod.name)) for app in targeted(context)]
         if len(by_workload) > 1:
             return Victim.from_pods(*(pods[0] for pods in by_workload), reason="one of each workload")

@@ -27,8 +27,8 @@ from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import quote_name
 
-DELETED_TARGET = "deleted"
-UNREADY_TARGET = "unready"
+DELETED_VARIANT = "deleted"
+UNREADY_VARIANT = "unready"
 UNREADY_DURATION_S = 4.0  # long enough to see whether traffic still arrives
 REMOVAL_TIMEOUT_S = 30.0
 
@@ -52,7 +52,7 @@ def endpoint_steps(observation: Observation) -> list[RecoveryStep]:
     restorable_at = None
     if removed is not None:
         restored = next((at for at, count in counts if at > removed and count == endpoints.REPLICAS), None)
-        restorable_at = removed + (UNREADY_DURATION_S if observation.victim.target == UNREADY_TARGET else 0.0)
+        restorable_at = removed + (UNREADY_DURATION_S if observation.victim.variant == UNREADY_VARIANT else 0.0)
     return [
         RecoveryStep(
             "detected",
@@ -91,7 +91,7 @@ class EndpointLoss(Fault):
 
     id = "F-44"
     title = "remove an endpoint from a Service"
-    targets = {DELETED_TARGET: "its pod is deleted", UNREADY_TARGET: "its pod is not ready for a while"}
+    variants = {DELETED_VARIANT: "its pod is deleted", UNREADY_VARIANT: "its pod is not ready for a while"}
     requirements = Requirements(
         permissions=endpoints.PERMISSIONS,
         setup=lambda context, victim: endpoints.create_service(context),
@@ -102,14 +102,14 @@ class EndpointLoss(Fault):
     observers = (Poll(endpoints.service_poller), Steps(endpoint_steps))
     checks = (During(check_endpoints_and_traffic, pollers=(endpoints.SERVICE_OBSERVATION_KEY,)),)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        reason = f"a test Service with {endpoints.REPLICAS} pods, one of which is {target}"
-        return Victim("Service", endpoints.SERVICE_NAME, NAMESPACE, reason=reason, target=target)
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        reason = f"a test Service with {endpoints.REPLICAS} pods, one of which is {variant}"
+        return Victim("Service", endpoints.SERVICE_NAME, NAMESPACE, reason=reason, variant=variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         """Delete one pod of the Service, or keep it out of the endpoints for `UNREADY_DURATION_S` and let it return."""
         pod = endpoints.service_pods(context)[0].name
-        if victim.target == DELETED_TARGET:
+        if victim.variant == DELETED_VARIANT:
             context.rest.delete(f"{helper_pods.PODS_PATH}/{quote_name(pod)}", missing_ok=False)
             return
         endpoints.set_readiness_gate(context.rest, pod, ready=False)

@@ -36,8 +36,8 @@ from evenkeel.kube.objects.extension import APIService
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import Rest, resource_path
 
-METRICS_SERVER_TARGET = "metrics-server"
-PROMETHEUS_TARGET = "prometheus"
+METRICS_SERVER_VARIANT = "metrics-server"
+PROMETHEUS_VARIANT = "prometheus"
 NO_PODS_EVIDENCE = "none"
 NO_RESPONSE_EVIDENCE = "no response"
 AVAILABLE_TIMEOUT_S = 150.0
@@ -45,8 +45,8 @@ PROMETHEUS_TIMEOUT_S = 2.0
 
 
 def create_autoscaled_workload(context: ExperimentContext, victim: Victim) -> None:
-    """Create a workload and wait until its autoscaler has scaled it up, if the target is the metrics API."""
-    if victim.target == METRICS_SERVER_TARGET:
+    """Create a workload and wait until its autoscaler has scaled it up, if the variant is the metrics API."""
+    if victim.variant == METRICS_SERVER_VARIANT:
         context.cluster.load_images([helper_pods.RESOURCE_CONSUMER_IMAGE])
         autoscaled.create_workload(context.rest, victim.tag)
         autoscaled.wait_for_scale_up(context, victim.tag)
@@ -54,20 +54,20 @@ def create_autoscaled_workload(context: ExperimentContext, victim: Victim) -> No
 
 def dry_run(context: ExperimentContext, victim: Victim) -> None:
     """Raise `RestError` if the cluster would reject the pods of the autoscaled test workload."""
-    if victim.target == METRICS_SERVER_TARGET:
+    if victim.variant == METRICS_SERVER_VARIANT:
         helper_pods.dry_run(context.rest, autoscaled.busy_spec())
 
 
 def metrics_server_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
     """Return the pods that serve the metrics API as one footprint; none for Prometheus, which runs outside."""
-    if victim.target == PROMETHEUS_TARGET:
+    if victim.variant == PROMETHEUS_VARIANT:
         return []
     return [Footprint(uids=_metrics_pod_uids(context, victim.namespace), namespace=victim.namespace)]
 
 
 def autoscaler_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the required step in which the autoscaler reports that it is inactive; none for Prometheus."""
-    if observation.victim.target == PROMETHEUS_TARGET:
+    if observation.victim.variant == PROMETHEUS_VARIANT:
         return []
     at, condition = autoscaled.first_inactive(observation)
     text = f"the autoscaler reports that it can't scale{f' ({condition})' if condition else ''}"
@@ -76,7 +76,7 @@ def autoscaler_steps(observation: Observation) -> list[RecoveryStep]:
 
 def check_no_side_effects(observation: Observation) -> list[Check]:
     """Check that the workload kept its replicas without the metrics API, or nothing changed without Prometheus."""
-    if observation.victim.target == METRICS_SERVER_TARGET:
+    if observation.victim.variant == METRICS_SERVER_VARIANT:
         return [autoscaled.check_not_scaled_down(autoscaled.scaling_states(observation))]
     return [check_nothing_changed(observation)]
 
@@ -99,14 +99,14 @@ class MetricsGone(Fault):
 
     id = "F-25"
     title = "stop a source of metrics"
-    targets = {
-        METRICS_SERVER_TARGET: (
+    variants = {
+        METRICS_SERVER_VARIANT: (
             "the Deployment behind the metrics API, scaled to zero while a test autoscaler depends on it"
         ),
-        PROMETHEUS_TARGET: "the Prometheus that monitors the cluster from outside",
+        PROMETHEUS_VARIANT: "the Prometheus that monitors the cluster from outside",
     }
     requirements = Requirements(
-        target_capabilities={PROMETHEUS_TARGET: {Capability.MONITORING}},
+        variant_capabilities={PROMETHEUS_VARIANT: {Capability.MONITORING}},
         permissions=(
             *autoscaled.PERMISSIONS,
             Permission("get", "apiservices", "apiregistration.k8s.io", "", METRICS_API_SERVICE),
@@ -124,28 +124,28 @@ class MetricsGone(Fault):
     persistence = Persistence()
     restores_values = True
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        if target == PROMETHEUS_TARGET:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        if variant == PROMETHEUS_VARIANT:
             url = context.cluster.external_urls().prometheus
             if url is None or _prometheus_state(url) == NO_RESPONSE_EVIDENCE:
                 raise NoVictimError(
                     f"the Prometheus that monitors {context.cluster.name} does not respond; "
-                    f"use --target {METRICS_SERVER_TARGET}"
+                    f"use --target {METRICS_SERVER_VARIANT}"
                 )
-            return Victim("Prometheus", url, target=target)
+            return Victim("Prometheus", url, variant=variant)
         server = _metrics_deployment(context)
         reason = f"serves {METRICS_API_SERVICE} with {server.spec.replicas} replica(s)"
         workload = f"scaled-{secrets.token_hex(4)}"
-        return Victim("Deployment", server.name, server.namespace, reason=reason, target=target, tag=workload)
+        return Victim("Deployment", server.name, server.namespace, reason=reason, variant=variant, tag=workload)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        if victim.target == PROMETHEUS_TARGET:
+        if victim.variant == PROMETHEUS_VARIANT:
             context.cluster.stop_monitoring()
         else:
             _scale(context.rest, victim.namespace, victim.name, 0)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        if victim.target == PROMETHEUS_TARGET:
+        if victim.variant == PROMETHEUS_VARIANT:
             return {f"Prometheus at {victim.name}": _prometheus_state(victim.name)}
         uids = sorted(_metrics_pod_uids(context, victim.namespace))
         return {f"UIDs of the pods of {victim.name}": ", ".join(uids) or NO_PODS_EVIDENCE}
@@ -155,7 +155,7 @@ class MetricsGone(Fault):
         return all_changed(before, after, to=[NO_PODS_EVIDENCE, NO_RESPONSE_EVIDENCE])
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
-        if victim.target == PROMETHEUS_TARGET:
+        if victim.variant == PROMETHEUS_VARIANT:
             return rollback(start_prometheus, "start Prometheus again", context.cluster)
         arguments = {
             "namespace": victim.namespace,

@@ -18,7 +18,7 @@ from evenkeel.chaos.history.observer import Poller, pod_states
 from evenkeel.chaos.history.outside_changes import Scaling
 from evenkeel.chaos.history.recovery_step import RecoveryStep
 
-KILL_TARGET = "kill"
+KILL_VARIANT = "kill"
 
 
 def other_pods_poller(context: ExperimentContext) -> Poller | None:
@@ -58,11 +58,11 @@ class PodKill(Fault):
 
     id = "F-01"
     title = "kill a pod"
-    targets = {
-        KILL_TARGET: "with no time to shut down; it still gets SIGTERM, so test a crash with container-kill",
-        pod_deletion.GRACEFUL_DELETE_TARGET: "with its own grace period",
+    variants = {
+        KILL_VARIANT: "with no time to shut down; it still gets SIGTERM, so test a crash with container-kill",
+        pod_deletion.GRACEFUL_DELETE_VARIANT: "with its own grace period",
     }
-    application_targets = tuple(targets)
+    application_variants = tuple(variants)
     aims = (NamedPod, LabelledPods, NamedWorkloads)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS, dry_run=pod_deletion.dry_run)
     replaces_pods = True
@@ -70,14 +70,14 @@ class PodKill(Fault):
     disruption = FaultDisruption(safeguards=(app_pods.require_allowed_disruption,))
     observers = (Poll(other_pods_poller), Steps(replacement_steps))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         if isinstance(context.on, LabelledPods):
-            return app_pods.labelled_victim(context, context.on.labels, target)
+            return app_pods.labelled_victim(context, context.on.labels, variant)
         ready, *others = [app_pods.leaders_first(app_context) for app_context in targeted(context)]
-        manner = "abruptly" if target == KILL_TARGET else "gracefully"
+        manner = "abruptly" if variant == KILL_VARIANT else "gracefully"
         share = "each workload" if others else f"{len(ready)} Ready"
         chosen = [pods[0] for pods in (ready, *others)]
-        victim = Victim.from_pods(*chosen, reason=f"one of {share}, {manner}", target=target)
+        victim = Victim.from_pods(*chosen, reason=f"one of {share}, {manner}", variant=variant)
         return replace(victim, name=", ".join(victim.names))
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

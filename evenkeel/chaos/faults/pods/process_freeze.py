@@ -30,8 +30,8 @@ class ProcessFreeze(Fault):
 
     id = "F-51"
     title = "freeze a pod's processes"
-    targets = {"any": "a Ready pod of the application"}
-    application_targets = tuple(targets)
+    variants = {"any": "a Ready pod of the application"}
+    application_variants = tuple(variants)
     aims = (NamedPod,)
     requirements = unresponsive.REQUIREMENTS
     disruption = unresponsive.DISRUPTION
@@ -39,7 +39,7 @@ class ProcessFreeze(Fault):
     observers = unresponsive.OBSERVERS
     persistence = Persistence(is_frozen)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         return Victim.from_pods(app_pods.ready_pods(context)[0])
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

@@ -104,8 +104,8 @@ class ProcessKill(Fault):
 
     id = "F-55"
     title = "kill a child process in a container"
-    targets = {"any": "the default container, as for kubectl, of the application's Ready pod with the fewest restarts"}
-    application_targets = tuple(targets)
+    variants = {"any": "the default container, as for kubectl, of the application's Ready pod with the fewest restarts"}
+    application_variants = tuple(variants)
     aims = (NamedPod, NamedWorkloads)
     requirements = unresponsive.REQUIREMENTS
     disruption = unresponsive.KILL_DISRUPTION
@@ -113,7 +113,7 @@ class ProcessKill(Fault):
     observers = (Poll(other_pods_poller), Steps(_steps), Until(_have_settled))
     is_gradual = True  # the pod still looks healthy until its main process reacts
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return the pod with the fewest restarts of each workload. A dry run does not look at their processes.
 
         Raises:

@@ -135,8 +135,8 @@ class HitContainer:
 class ProcessSignal(Fault):
     """One process of a container gets a signal. An instance runs once."""
 
-    targets = {"any": "a Ready pod of the application"}
-    application_targets = tuple(targets)
+    variants = {"any": "a Ready pod of the application"}
+    application_variants = tuple(variants)
     aims = (NamedPod,)
     requirements = unresponsive.REQUIREMENTS
     disruption = unresponsive.KILL_DISRUPTION
@@ -158,7 +158,7 @@ class ProcessSignal(Fault):
             self.observers = (unresponsive.STEPS, Until(self._has_settled))
             self.is_gradual = True  # the pod still looks healthy while its process shuts down
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return the Ready pod with the fewest restarts, and remember the container and process to signal."""
         pod = app_pods.ready_pods(context, sort_key=lambda pod: (pod.restarts, pod.name))[0]
         container = self._choice.container or default_container(pod)

@@ -42,9 +42,9 @@ from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.quantities import InvalidValueError
 
-GOOD_REVISION_TARGET = "good"
-BAD_REVISION_TARGET = "bad"
-ROLLBACK_TARGET = "rollback"
+GOOD_REVISION_VARIANT = "good"
+BAD_REVISION_VARIANT = "bad"
+ROLLBACK_VARIANT = "rollback"
 FIRST_POD_TIMEOUT_S = 60.0
 ROLLBACK_DELAY_S = 3.0  # stands for the time that an operator needs to notice the bad revision
 
@@ -53,9 +53,9 @@ _TAG_FIELD = ("spec", "template", "metadata", "annotations", revisions.TAG_ANNOT
 _CONTAINERS_FIELD = ("spec", "template", "spec", "containers")
 _REVISION_KEYS = ("deployment.kubernetes.io/revision", "rollout.argoproj.io/revision")
 _COMPLETION_TEXTS = {
-    GOOD_REVISION_TARGET: "every replica is of the new revision and Ready",
-    BAD_REVISION_TARGET: "the bad revision has pods",
-    ROLLBACK_TARGET: "every replica is of the old revision again, none of the bad one is left",
+    GOOD_REVISION_VARIANT: "every replica is of the new revision and Ready",
+    BAD_REVISION_VARIANT: "the bad revision has pods",
+    ROLLBACK_VARIANT: "every replica is of the old revision again, none of the bad one is left",
 }
 
 
@@ -87,8 +87,8 @@ def _strategy_refusals(context: ExperimentContext) -> list[Refusal]:
 def dry_run(context: ExperimentContext, victim: Victim) -> None:
     """Raise `RestError` if the cluster would reject a change of a targeted workload's pod template."""
     patch = {"spec": {"template": {"metadata": {"annotations": {revisions.TAG_ANNOTATION: victim.tag}}}}}
-    for target in targeted(context):
-        path = application.api_path(target.applications[0])
+    for app_context in targeted(context):
+        path = application.api_path(app_context.applications[0])
         context.rest.request("PATCH", path, DRY_RUN, patch, content_type="application/merge-patch+json")
 
 
@@ -135,8 +135,8 @@ def _lasting_tag(context: ExperimentContext, victim: Victim) -> str:
     Return an empty string in all other cases. The built-in role `edit` can't delete a ControllerRevision, so the test
     revision may stay. With a fixed tag, every run reuses that revision instead of pushing real ones out of the history.
     """
-    may_stay = victim.kind in application.CONTROLLER_REVISION_KINDS and victim.target == GOOD_REVISION_TARGET
-    return f"{victim.target}-{zlib.crc32(context.app.encode()):08x}" if may_stay else ""
+    may_stay = victim.kind in application.CONTROLLER_REVISION_KINDS and victim.variant == GOOD_REVISION_VARIANT
+    return f"{victim.variant}-{zlib.crc32(context.app.encode()):08x}" if may_stay else ""
 
 
 def _about(workload: str, found: _Found) -> _Found:
@@ -160,18 +160,18 @@ def _for_each_workload(find: Callable[[Observation], list[_Found]]) -> Callable[
 def rollout_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the steps of the rollout. Its completion is required, but its duration depends on the application."""
     states = revisions.rollout_states(observation)
-    target = observation.victim.target
+    variant = observation.victim.variant
     created = next((at for at, state in states if state.new_pods), None)
-    ready = next((at for at, state in states if state.new_ready), None) if target == GOOD_REVISION_TARGET else None
-    reverted, completed = _completion_times(target, states)
+    ready = next((at for at, state in states if state.new_ready), None) if variant == GOOD_REVISION_VARIANT else None
+    reverted, completed = _completion_times(variant, states)
     return [
         RecoveryStep("acted", created, "revision-pod-created", "the first pod of the new revision was created"),
         RecoveryStep("acted", ready, "revision-pod-ready", "the first pod of the new revision is Ready"),
         RecoveryStep(
-            "acted" if target == BAD_REVISION_TARGET else "recovered",
+            "acted" if variant == BAD_REVISION_VARIANT else "recovered",
             completed,
-            f"{target}-revision",
-            _COMPLETION_TEXTS[target],
+            f"{variant}-revision",
+            _COMPLETION_TEXTS[variant],
             poller=revisions.POLLER_NAME,
             since=reverted,
             timed=False,
@@ -184,7 +184,7 @@ def check_rollout(observation: Observation) -> list[Check]:
     states = revisions.rollout_states(observation)
     bounds = revisions.widest_bounds(observation)
     results = [revisions.check_within_bounds(states, bounds)]
-    if observation.victim.target != GOOD_REVISION_TARGET:
+    if observation.victim.variant != GOOD_REVISION_VARIANT:
         results += [revisions.check_rollout_stalls(states, bounds), revisions.check_no_traffic(observation)]
     return results
 
@@ -198,14 +198,14 @@ class RollingUpdate(Fault):
 
     id = "F-26"
     title = "roll out another revision of the application"
-    targets = {
-        GOOD_REVISION_TARGET: "a revision like the running one",
-        BAD_REVISION_TARGET: "a revision that is never Ready, left in place",
-        ROLLBACK_TARGET: "a revision that is never Ready, rolled back soon after",
+    variants = {
+        GOOD_REVISION_VARIANT: "a revision like the running one",
+        BAD_REVISION_VARIANT: "a revision that is never Ready, left in place",
+        ROLLBACK_VARIANT: "a revision that is never Ready, rolled back soon after",
     }
-    application_targets = tuple(targets)
+    application_variants = tuple(variants)
     aims = (NamedWorkloads,)
-    targets_with_harmless_revision = (GOOD_REVISION_TARGET,)
+    variants_with_harmless_revision = (GOOD_REVISION_VARIANT,)
     is_gradual = True
     replaces_pods = True
     tries_new_pods = True
@@ -225,7 +225,7 @@ class RollingUpdate(Fault):
     checks = (During(_for_each_workload(check_rollout), pollers=(revisions.POLLER_NAME, ENDPOINTS)),)
     rolled_out = staticmethod(targeted)
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return the workloads to update as one victim, with a unique tag that marks the pods of the new revision.
 
         They are the workloads that the test names, or else the application. Raises `NoVictimError` if one of them has
@@ -244,11 +244,11 @@ class RollingUpdate(Fault):
             ", ".join(names),
             context.app_namespace,
             members=() if context.on is None else names,
-            reason=f"{self.targets[target]}{after}",
-            target=target,
-            tag=f"{target}-{secrets.token_hex(4)}",
+            reason=f"{self.variants[variant]}{after}",
+            variant=variant,
+            tag=f"{variant}-{secrets.token_hex(4)}",
             paths=tuple(map(application.api_path, apps)),
-            fields=(_TAG_FIELD,) if target == GOOD_REVISION_TARGET else (_TAG_FIELD, _CONTAINERS_FIELD),
+            fields=(_TAG_FIELD,) if variant == GOOD_REVISION_VARIANT else (_TAG_FIELD, _CONTAINERS_FIELD),
         )
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
@@ -270,18 +270,18 @@ class RollingUpdate(Fault):
 
 
 def _roll_out(context: ExperimentContext, victim: Victim) -> None:
-    """Give one workload the test revision. For the target `rollback`, revert it soon after its first pod appears."""
+    """Give one workload the test revision. For the variant `rollback`, revert it soon after its first pod appears."""
     app = context.applications[0]
     probes = _replaced_probes(context, victim)
     edit = partial(revisions.with_test_revision, tag=victim.tag, probes=probes)
-    if victim.target == GOOD_REVISION_TARGET:
+    if victim.variant == GOOD_REVISION_VARIANT:
         templates.roll_out(context, edit, _min_ready_s(context))
         return
     # A bad revision stalls by itself, but new pods must replace those that it has cost.
     if not canary.has_succeeded(context) and revisions.rollout_bounds(context.workload()).unavailable > 1:
         canary.replace(context, app_pods.ready_pods(context)[-1])
     templates.change(context.rest, app, edit)
-    if victim.target == ROLLBACK_TARGET:
+    if victim.variant == ROLLBACK_VARIANT:
         _wait_for_first_pod(context)
         clock.sleep(ROLLBACK_DELAY_S)
         revisions.revert_template(context.rest, app, victim.tag, probes)
@@ -319,37 +319,37 @@ def _min_ready_s(context: ExperimentContext) -> int | None:
 
 def _replaced_probes(context: ExperimentContext, victim: Victim) -> revisions.Probes:
     """Return the readiness probes that the test revision replaces. A good revision replaces none."""
-    if victim.target == GOOD_REVISION_TARGET:
+    if victim.variant == GOOD_REVISION_VARIANT:
         return {}
     return revisions.readiness_probes(templates.read(context.rest, context.applications[0]))
 
 
-def _completion_times(target: str, states: Sequence[tuple[float, RolloutState]]) -> tuple[float | None, float | None]:
-    """Return when the template was reverted, if that is the target, and when the rollout reached its final state.
+def _completion_times(variant: str, states: Sequence[tuple[float, RolloutState]]) -> tuple[float | None, float | None]:
+    """Return when the template was reverted, if that is the variant, and when the rollout reached its final state.
 
     `states` are the polled states of the rollout, each with its time. A good revision is final when its Ready pods have
     replaced all old ones that no partition keeps, and a bad one as soon as it has a pod. A rollback is final when only
     Ready old pods are left and none is missing. A time is None if its event was not seen.
     """
     reverted = None
-    if target == ROLLBACK_TARGET:
+    if variant == ROLLBACK_VARIANT:
         reverted = next(
             (at for (_, old), (at, new) in pairwise(states) if old.new_desired and not new.new_desired), None
         )
         if reverted is None:
             return None, None
     is_final: Mapping[str, Callable[[RolloutState], bool]] = {
-        GOOD_REVISION_TARGET: lambda state: (
+        GOOD_REVISION_VARIANT: lambda state: (
             state.new_desired
             and 0 < len(state.new_pods) == state.new_ready
             and state.old_pods <= state.kept
             and not state.missing
         ),
-        BAD_REVISION_TARGET: lambda state: bool(state.new_pods),
-        ROLLBACK_TARGET: lambda state: not state.new_pods and state.old_ready == state.old_pods and not state.missing,
+        BAD_REVISION_VARIANT: lambda state: bool(state.new_pods),
+        ROLLBACK_VARIANT: lambda state: not state.new_pods and state.old_ready == state.old_pods and not state.missing,
     }
     relevant = [(at, state) for at, state in states if reverted is None or at >= reverted]
-    return reverted, next((at for at, state in relevant if is_final[target](state)), None)
+    return reverted, next((at for at, state in relevant if is_final[variant](state)), None)
 
 
 def _wait_for_first_pod(context: ExperimentContext) -> None:

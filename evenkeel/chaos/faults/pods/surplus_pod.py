@@ -87,7 +87,7 @@ class SurplusPod(Fault):
 
     id = "F-43"
     title = "add a surplus pod"
-    targets = {"adopted": "a pod with the labels of the application's ReplicaSet"}
+    variants = {"adopted": "a pod with the labels of the application's ReplicaSet"}
     requirements = Requirements(
         permissions=(
             *allow("create delete get patch", "pods", "", APP_NAMESPACE),
@@ -99,7 +99,7 @@ class SurplusPod(Fault):
     observers = (Poll(surplus_pod_poller), Steps(adoption_steps))
     checks = (During(check_others_untouched, pollers=(PODS,)), AfterRollback(check_apply_is_idempotent))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return the extra pod, which does not exist yet, with the ReplicaSet that is to adopt it as its `owner`.
 
         Raises `NoVictimError` if that pod could become a second writer of a volume, or unless all Ready pods belong to

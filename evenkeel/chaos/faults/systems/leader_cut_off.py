@@ -26,7 +26,7 @@ class LeaderCutOff(Fault):
 
     id = "F-47"
     title = "cut a stateful system's leader off"
-    targets = stateful.TARGETS
+    variants = stateful.VARIANTS
     requirements = Requirements(
         capabilities={Capability.NODE_LINK},
         permissions=stateful.PERMISSIONS,
@@ -38,8 +38,8 @@ class LeaderCutOff(Fault):
     checks = (Eventually(leader_node_failure.check_members_rejoin, "return"), *stateful.CHECKS)
     persistence = Persistence(lambda context, victim: not context.cluster.link_is_up(victim.node))
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        return stateful.select_leader(context, target)
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        return stateful.select_leader(context, variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         context.cluster.link_down(victim.node)

@@ -24,15 +24,15 @@ class LeaderKill(Fault):
 
     id = "F-27"
     title = "kill the leader of a stateful system"
-    targets = stateful.TARGETS
+    variants = stateful.VARIANTS
     requirements = Requirements(permissions=stateful.PERMISSIONS, why_not_applicable=stateful.why_not_applicable)
     disruption = FaultDisruption(safeguards=(stateful.require_majority,))
     timing = stateful.TIMING
     observers = (*stateful.OBSERVERS, Steps(stateful.takeover_steps), Steps(stateful.member_replacement_steps))
     checks = stateful.CHECKS
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        return stateful.select_leader(context, target)
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        return stateful.select_leader(context, variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         pod_deletion.delete_pods(context, victim)

@@ -40,7 +40,7 @@ def check_members_rejoin(context: ExperimentContext, victim: Victim, limit_s: fl
     Raises:
         RestError: The pods could not be listed.
     """
-    system = stateful.target_system(context)
+    system = stateful.victim_system(context)
     for _ in attempts(limit_s, every_s=0.5):
         pods = system.pods()
         ready, members = sum(pod.ready for pod in pods), max(len(pods), victim.system_size)

@@ -24,7 +24,7 @@ class LeaderPowerCut(Fault):
 
     id = "F-46"
     title = "cut the power of a stateful system's leader"
-    targets = stateful.TARGETS
+    variants = stateful.VARIANTS
     requirements = Requirements(
         capabilities={Capability.NODE_POWER},
         permissions=stateful.PERMISSIONS,
@@ -36,8 +36,8 @@ class LeaderPowerCut(Fault):
     checks = (Eventually(leader_node_failure.check_members_rejoin, "return"), *stateful.CHECKS)
     persistence = node_failures.POWERED_OFF
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        return stateful.select_leader(context, target)
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        return stateful.select_leader(context, variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         context.cluster.power_off(victim.node)

@@ -21,20 +21,20 @@ class MembersKill(Fault):
 
     id = "F-48"
     title = "kill all members of a stateful system"
-    targets = stateful.TARGETS
+    variants = stateful.VARIANTS
     requirements = Requirements(permissions=stateful.PERMISSIONS, why_not_applicable=stateful.why_not_applicable)
     disruption = FaultDisruption(total_loss="every member of the system: it is unavailable until they are recreated")
     timing = Timing(observe_s=(10.0, 180.0), verify_timeout_s=60.0)
     observers = (*stateful.OBSERVERS, Steps(stateful.member_replacement_steps))
     checks = stateful.CHECKS
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
-        system = stateful.target_system(context)
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
+        system = stateful.victim_system(context)
         pods = system.pods()
         if not pods or not all(pod.ready for pod in pods):
             ready = sum(pod.ready for pod in pods)
             raise NoVictimError(f"{ready} of {len(pods)} members of {system.title} are Ready: wait until all are")
-        return Victim.from_pods(*pods, reason=f"all members of {system.title}", target=target)
+        return Victim.from_pods(*pods, reason=f"all members of {system.title}", variant=variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
         pod_deletion.delete_pods(context, victim)

@@ -1,6 +1,6 @@
 """The shared parts of faults that hit a leader-based stateful system, such as a database or a message broker.
 
-The experiment's target names the system. It is either built in, which means that Evenkeel can deploy it and knows its
+The experiment's variant names the system. It is either built in, which means that Evenkeel can deploy it and knows its
 clients, or it is a labelled system: the user's own database, whose leader is recognized by a pod label.
 """
 
@@ -22,10 +22,10 @@ from evenkeel.chaos.faults import pod_deletion, replacements
 from evenkeel.chaos.faults.fault import Evidence, Timing
 from evenkeel.chaos.faults.fault_checks import Eventually
 from evenkeel.chaos.faults.observation import Observation
-from evenkeel.chaos.faults.observers import Poll, Probe, Write
+from evenkeel.chaos.faults.observers import Poll, Send, Write
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.observer import Change, Poller, pod_poller
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, Refusal, allow, budget_violations, read_budgets
@@ -38,11 +38,11 @@ LEADER_POLLER_NAME = "leaders"
 
 PROBE_INTERVAL_S = 0.1
 _SYSTEMS = leader_based_systems().values()
-# The default target comes first: a system that can lose data, and whose clients can be probed.
-TARGETS = {
+# The default variant comes first: a system that can lose data, and whose clients can be probed.
+VARIANTS = {
     system.name: system.title
     for system in sorted(_SYSTEMS, key=lambda system: (system.write_check_suffix is None, system.probe is None))
-} | {labelled_system.TARGET: "your own database, whose leader has an operator's label or matches --leader"}
+} | {labelled_system.VARIANT: "your own database, whose leader has an operator's label or matches --leader"}
 PERMISSIONS = (
     *pod_deletion.APP_PERMISSIONS,
     *allow("get", "statefulsets", "apps", APP_NAMESPACE),
@@ -56,7 +56,7 @@ TIMING = Timing(observe_s=(10.0, 120.0), verify_timeout_s=60.0)
 
 
 @dataclass(frozen=True)
-class TargetSystem:
+class VictimSystem:
     """The system that an experiment hits. Its functions read the cluster, and raise `RestError` if that fails."""
 
     title: str
@@ -65,19 +65,19 @@ class TargetSystem:
     leader: Callable[[], str]  # the name of its pod
 
 
-def target_system(context: ExperimentContext) -> TargetSystem:
-    """Return the system in the application's namespace that the experiment's target names.
+def victim_system(context: ExperimentContext) -> VictimSystem:
+    """Return the system in the application's namespace that the experiment's variant names.
 
     Raises:
-        NoLeaderError: The target is a labelled system, and none was found.
+        NoLeaderError: The variant is a labelled system, and none was found.
     """
-    if context.target == labelled_system.TARGET:
+    if context.variant == labelled_system.VARIANT:
         own = _labelled(context)
         pods = partial(own.members, context.rest)
-        return TargetSystem(own.title, own.member_selector, pods, partial(own.leader, context.rest))
+        return VictimSystem(own.title, own.member_selector, pods, partial(own.leader, context.rest))
     system, access = _provided(context)
     pods = partial(access.pods, system.name)
-    return TargetSystem(system.title, f"{LABEL}={system.name}", pods, partial(system.leader, access))
+    return VictimSystem(system.title, f"{LABEL}={system.name}", pods, partial(system.leader, access))
 
 
 def _labelled(context: ExperimentContext) -> LabelledSystem:
@@ -88,32 +88,32 @@ def _labelled(context: ExperimentContext) -> LabelledSystem:
 
 
 def _provided(context: ExperimentContext) -> tuple[LeaderBasedSystem, SystemAccess]:
-    """Return the built-in system that the experiment's target names, and the means to access it."""
+    """Return the built-in system that the experiment's variant names, and the means to access it."""
     access = SystemAccess(cluster=context.cluster, rest=context.rest, namespace=context.app_namespace)
-    return leader_based_systems()[context.target], access
+    return leader_based_systems()[context.variant], access
 
 
 def why_not_applicable(context: ExperimentContext) -> str:
-    """Return a reason if the target system is not deployed, and otherwise an empty string."""
+    """Return a reason if the variant system is not deployed, and otherwise an empty string."""
     try:
-        system = target_system(context)
+        system = victim_system(context)
     except NoLeaderError as error:
         return str(error)
     if system.pods():
         return ""
     return (
         f"no pod in namespace {context.app_namespace} has the label {system.member_selector}; for your own database "
-        f"give --target {labelled_system.TARGET}, and in the lab deploy it with `evenkeel lab add {context.target}`"
+        f"give --target {labelled_system.VARIANT}, and in the lab deploy it with `evenkeel lab add {context.variant}`"
     )
 
 
-def select_leader(context: ExperimentContext, target: str) -> Victim:
-    """Return the pod of the target system's leader.
+def select_leader(context: ExperimentContext, variant: str) -> Victim:
+    """Return the pod of the variant system's leader.
 
     Raises:
         NoVictimError: The leader is not a Ready pod.
     """
-    system = target_system(context)
+    system = victim_system(context)
     leader = system.leader()
     members = system.pods()
     pod = next((pod for pod in members if pod.name == leader and pod.ready), None)
@@ -121,7 +121,7 @@ def select_leader(context: ExperimentContext, target: str) -> Victim:
         raise NoVictimError(
             f"{system.title} is led by {leader!r}, which is not one of its Ready pods; retry when that pod is Ready"
         )
-    return Victim.from_pods(pod, reason=f"leads {system.title}", target=target, system_size=len(members))
+    return Victim.from_pods(pod, reason=f"leads {system.title}", variant=variant, system_size=len(members))
 
 
 def require_majority(context: ExperimentContext, victim: Victim) -> list[Refusal]:
@@ -130,12 +130,12 @@ def require_majority(context: ExperimentContext, victim: Victim) -> list[Refusal
     A majority of the members must stay Ready. For a labelled system, which is the user's own database, all other
     members must be Ready instead: its quorum is unknown, and it may be a primary with a single replica.
     """
-    system = target_system(context)
+    system = victim_system(context)
     pods = system.pods()
     others = [pod for pod in pods if pod.metadata.uid != victim.uid]
     budgets = read_budgets(context.rest, victim.namespace)
     needed = len(pods) // 2 + 1
-    if context.target == labelled_system.TARGET:
+    if context.variant == labelled_system.VARIANT:
         needed = max(1, len(others))
         # Ignore a budget that selects only the leader. Operators create one to get time for a switchover before a
         # drain, and it never allows a disruption.
@@ -157,12 +157,12 @@ def check_one_labelled_leader(context: ExperimentContext, victim: Victim, limit_
     Raises:
         RestError: The pods could not be listed.
     """
-    if victim.target != labelled_system.TARGET:
+    if victim.variant != labelled_system.VARIANT:
         return []
     system = _labelled(context)
     for _ in attempts(limit_s, every_s=0.5):
         leaders = [pod.name for pod in system.labelled_pods(context.rest)]
-        ready = sum(pod.ready for pod in target_system(context).pods())
+        ready = sum(pod.ready for pod in victim_system(context).pods())
         if is_whole := len(leaders) == 1 and ready >= system.size:
             break
     message = (
@@ -173,31 +173,31 @@ def check_one_labelled_leader(context: ExperimentContext, victim: Victim, limit_
 
 
 def leader_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for the name of the target system's leader."""
-    system = target_system(context)
-    return Poller(LEADER_POLLER_NAME, lambda: {f"leader/{context.target}": system.leader()}, 0.5)
+    """Return a poller for the name of the variant system's leader."""
+    system = victim_system(context)
+    return Poller(LEADER_POLLER_NAME, lambda: {f"leader/{context.variant}": system.leader()}, 0.5)
 
 
 def member_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for the target system's pods."""
-    return pod_poller(context, context.app_namespace, target_system(context).member_selector)
+    """Return a poller for the variant system's pods."""
+    return pod_poller(context, context.app_namespace, victim_system(context).member_selector)
 
 
-def client_targets(context: ExperimentContext) -> list[Target]:
-    """Return a probe of the target system's client Service; none if it has no probe or no reachable NodePort."""
-    if context.target == labelled_system.TARGET:
+def client_probes(context: ExperimentContext) -> list[Probe]:
+    """Return a probe of the variant system's client Service; none if it has no probe or no reachable NodePort."""
+    if context.variant == labelled_system.VARIANT:
         return []
     system, access = _provided(context)
     if context.cluster.node_port_url(system.node_port) is None or system.probe is None:
         return []
     workload = f"StatefulSet {access.namespace}/{system.name}"
     request = msgspec.structs.asdict(system.probe(access))
-    return [Target(name=system.name, kind=system.name, interval_s=PROBE_INTERVAL_S, application=workload, **request)]
+    return [Probe(name=system.name, kind=system.name, interval_s=PROBE_INTERVAL_S, application=workload, **request)]
 
 
 def write_check_url(context: ExperimentContext) -> str:
-    """Return the URL for test writes to the target system; empty without a NodePort or a client library."""
-    if context.target == labelled_system.TARGET:
+    """Return the URL for test writes to the variant system; empty without a NodePort or a client library."""
+    if context.variant == labelled_system.VARIANT:
         return ""
     system, access = _provided(context)
     if system.write_check_suffix is None or context.cluster.node_port_url(system.node_port) is None:
@@ -210,22 +210,22 @@ def write_check_url(context: ExperimentContext) -> str:
     return url
 
 
-OBSERVERS = (Poll(leader_poller), Poll(member_poller), Probe(client_targets), Write(write_check_url))
+OBSERVERS = (Poll(leader_poller), Poll(member_poller), Send(client_probes), Write(write_check_url))
 CHECKS = (Eventually(check_one_labelled_leader, "return"),)
 
 
 def leader_evidence(context: ExperimentContext) -> Evidence:
     """Return the leader according to the members. The victim alone might still claim to be the leader."""
-    system = target_system(context)
-    name = system.title if context.target == labelled_system.TARGET else context.target
+    system = victim_system(context)
+    name = system.title if context.variant == labelled_system.VARIANT else context.variant
     return {f"leader of {name}": system.leader()}
 
 
 def takeover_steps(observation: Observation) -> list[RecoveryStep]:
     """Return the required step in which the system has a leader again."""
     change = new_leader(observation)
-    system = observation.victim.target
-    if system == labelled_system.TARGET:
+    system = observation.victim.variant
+    if system == labelled_system.VARIANT:
         system = _labelled(observation.context).title
     leader = change.new if change else "another member"
     if leader == observation.victim.name:
@@ -244,7 +244,7 @@ def new_leader(observation: Observation) -> Change | None:
     victim's recreated pod was both Ready and the leader.
     """
     victim = observation.victim
-    key = f"leader/{victim.target}"
+    key = f"leader/{victim.variant}"
     history = [change for change in observation.changes if change.key == key]
     takeover = next(
         (change for change in observation.changes_to(key) if change.new not in (None, "", victim.name)), None
@@ -260,10 +260,10 @@ def new_leader(observation: Observation) -> Change | None:
 
 
 def member_selector(observation: Observation) -> str:
-    """Return the label selector of the target system's pods."""
-    if observation.victim.target == labelled_system.TARGET:
+    """Return the label selector of the variant system's pods."""
+    if observation.victim.variant == labelled_system.VARIANT:
         return _labelled(observation.context).member_selector
-    return f"{LABEL}={observation.victim.target}"
+    return f"{LABEL}={observation.victim.variant}"
 
 
 def member_replacement_steps(observation: Observation, *, required: bool = True) -> list[RecoveryStep]:

@@ -40,8 +40,8 @@ class DrainNode(Fault):
 
     id = "F-61"
     title = "drain a worker with Chaos Toolkit"
-    targets = {"worker": "a worker that runs the application, and whose pods can be evicted at once"}
-    application_targets = tuple(targets)
+    variants = {"worker": "a worker that runs the application, and whose pods can be evicted at once"}
+    application_variants = tuple(variants)
     aims = (NamedNode,)
     requirements = Requirements(permissions=(*NodeDrain.requirements.permissions, Permission("get", "pods")))
     disruption = FaultDisruption(
@@ -56,7 +56,7 @@ class DrainNode(Fault):
         "chaosk8s.node.actions", "drain_nodes", {"name": "${node}", "delete_pods_with_local_storage": True}
     )
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         """Return the named node, or else a worker whose pods can all be evicted at once, preferably the busiest.
 
         If there is no such worker, return the busiest worker, which the safeguards then refuse.

@@ -58,8 +58,8 @@ class ScaleDown(Fault):
 
     id = "F-62"
     title = "scale down with Chaos Toolkit"
-    targets = {"one": "by one replica"}
-    application_targets = tuple(targets)
+    variants = {"one": "by one replica"}
+    application_variants = tuple(variants)
     requirements = Requirements(
         permissions=(
             Permission("patch", "deployments", "apps", APP_NAMESPACE),
@@ -76,7 +76,7 @@ class ScaleDown(Fault):
     restores_values = True
     toolkit_action = _ACTIONS[DEPLOYMENT]
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         app = context.applications[0]
         reason = f"one of {len(app_pods.ready_pods(context))} Ready pods"
         replicas = desired_replicas(context.workload())

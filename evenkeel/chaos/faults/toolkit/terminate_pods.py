@@ -28,8 +28,8 @@ class TerminatePods(Fault):
 
     id = "F-60"
     title = "terminate a pod with Chaos Toolkit"
-    targets = {"one": "one Ready pod"}
-    application_targets = tuple(targets)
+    variants = {"one": "one Ready pod"}
+    application_variants = tuple(variants)
     aims = (NamedPod,)
     requirements = Requirements(permissions=pod_deletion.APP_PERMISSIONS)
     disruption = FaultDisruption(safeguards=(app_pods.require_allowed_disruption,))
@@ -42,7 +42,7 @@ class TerminatePods(Fault):
         {"ns": "${app_namespace}", "name_pattern": "${pod_pattern}"},
     )
 
-    def select(self, context: ExperimentContext, target: str) -> Victim:
+    def select(self, context: ExperimentContext, variant: str) -> Victim:
         ready = app_pods.ready_pods(context)
         if ready[0].spec.grace_seconds == 0 and (shared := overlap.shared_with_successor(ready[0])):
             raise NoVictimError(

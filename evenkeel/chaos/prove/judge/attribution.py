@@ -1,7 +1,7 @@
 """Marks the failures in a fault's result that a weakness accounts for, so that the report shows each only once.
 
 A `trial` is the record of one fault, and a sighting is a weakness as that fault has shown it. In this module, a
-`Target` is the report's entry for one client.
+`RequestResult` is the report's entry for one client.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from evenkeel.base.result.plan import Stage, WeaknessKind
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.prove.judge import coverage
 from evenkeel.chaos.prove.judge.trial import Sighting, Trial
-from evenkeel.chaos.result import FAIL, PASS, Target
+from evenkeel.chaos.result import FAIL, PASS, RequestResult
 
 _UNHEALTHY = {WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS}  # their back-off outlasts the fault
 
@@ -23,15 +23,17 @@ _UNHEALTHY = {WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS}  # their bac
 def with_explanations(shown: Conclusion, trial: Trial, sightings: Collection[Sighting]) -> Conclusion:
     """Return the conclusion `shown`, in which the failures that `sightings` account for are marked.
 
-    If the fault has no proof because none of its targets made a call that it could disturb, the conclusion is marked as
+    If the fault has no proof because none of its victims made a call that it could disturb, the conclusion is marked as
     not applicable instead.
     """
-    if not shown.record.proven and len(trial.unused) == len(trial.fault.targets):
+    if not shown.record.proven and len(trial.unused) == len(trial.fault.victims):
         return shown.with_facts(not_applicable=coverage.NO_LOOKUP if trial.fault.kind is Stage.DNS else coverage.UNUSED)
     damage_outlasts_fault = any(sighting.weakness.kind in _UNHEALTHY or sighting.lasts for sighting in sightings)
-    targets = [_with_service(target, trial, sightings) for target in shown.measured.targets]
-    targets = [replace(target, shows_weakness=_shows_weakness(target, sightings)) for target in targets]
-    shown = replace(shown, measured=replace(shown.measured, targets=targets))
+    request_results = [_with_service(request, trial, sightings) for request in shown.measured.targets]
+    request_results = [
+        replace(request, shows_weakness=_shows_weakness(request, sightings)) for request in request_results
+    ]
+    shown = replace(shown, measured=replace(shown.measured, targets=request_results))
     was_rolled_back = shown.measured.healed is not None
     return shown.with_facts(
         has_explained_outages=bool(sightings), has_explained_health=damage_outlasts_fault and was_rolled_back
@@ -43,23 +45,25 @@ def _witnesses(sightings: Collection[Sighting]) -> set[tuple[str, str]]:
     return {(seen.requests.name, seen.requests.service or seen.weakness.service) for seen in sightings if seen.requests}
 
 
-def _with_service(target: Target, trial: Trial, sightings: Collection[Sighting]) -> Target:
+def _with_service(request: RequestResult, trial: Trial, sightings: Collection[Sighting]) -> RequestResult:
     """Return the result of a journey or Locust request with its `service` set, if only one service fits.
 
     The candidates are the services in which this client has shown a weakness, or else those that the fault tested. The
     result of any other kind of client is returned unchanged.
     """
-    called = {service for name, service in _witnesses(sightings) if name == target.name}
-    candidates = called or {test.service for test in trial.fault.tests if target.verdict in (PASS, FAIL)}
-    return replace(target, service=min(candidates)) if target.kind == TRAFFIC_KIND and len(candidates) == 1 else target
+    called = {service for name, service in _witnesses(sightings) if name == request.name}
+    candidates = called or {test.service for test in trial.fault.tests if request.verdict in (PASS, FAIL)}
+    return (
+        replace(request, service=min(candidates)) if request.kind == TRAFFIC_KIND and len(candidates) == 1 else request
+    )
 
 
-def _shows_weakness(target: Target, sightings: Collection[Sighting]) -> bool:
+def _shows_weakness(request: RequestResult, sightings: Collection[Sighting]) -> bool:
     """Return whether a sighting accounts for the failures of this client.
 
     A sighting names only one client, but other clients of the same service fail for the same reason.
     """
     return any(
-        name == target.name or (target.failed > 0 and service == target.service)
+        name == request.name or (request.failed > 0 and service == request.service)
         for name, service in _witnesses(sightings)
     )

@@ -100,9 +100,9 @@ def _measurement(row: Row, cell: Cell, result: Result, workload: str) -> Measure
     A `workload` that shares the row with others is taken as its only one, because each gets a fault of its own.
     """
     if workload:
-        targets = [
-            replace(target, application=workload) if target.application in row.workloads else target
-            for target in result.targets
+        request_results = [
+            replace(request, application=workload) if request.application in row.workloads else request
+            for request in result.targets
         ]
-        row, result = replace(row, workloads=[workload]), replace(result, targets=targets)
+        row, result = replace(row, workloads=[workload]), replace(result, targets=request_results)
     return worst_measurement(row, cell, [result])

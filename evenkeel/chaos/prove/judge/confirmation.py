@@ -1,7 +1,7 @@
 """Decides when a sighting counts as a weakness: usually once its fault has been repeated, and has shown it again.
 
 A sighting is a weakness as one fault has shown it. A shared fault hits several
-targets at once, and a sighting's `rivals` are those other targets that may have caused it.
+victims at once, and a sighting's `rivals` are those other victims that may have caused it.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from evenkeel.base.result.plan import ADVICE, Invariant, PlannedTest, Untested, 
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.prove.judge.lost_work import Losses
 from evenkeel.chaos.prove.judge.trial import Sighting
-from evenkeel.chaos.prove.plan.model import Application, own_target
+from evenkeel.chaos.prove.plan.model import Application, own_victim
 from evenkeel.chaos.prove.plan.scenarios import DNS, NODE
 from evenkeel.chaos.result import PASS, UNKNOWN, Verdict
 
@@ -43,10 +43,10 @@ class Weaknesses:
     complete: Callable[[Application, Sighting], Weakness] = lambda _, sighting: sighting.weakness
     confirmed: list[Weakness] = field(default_factory=list)
     suspected: dict[PlannedTest, list[Sighting]] = field(default_factory=dict)  # their faults are to be repeated
-    alone: set[PlannedTest] = field(default_factory=set)  # tests that must not share a fault with other targets
+    alone: set[PlannedTest] = field(default_factory=set)  # tests that must not share a fault with other victims
     losses: Losses = field(default_factory=Losses)
     _unconfirmed: list[Weakness] = field(default_factory=list)
-    # By the index of a shared fault, those of its targets that showed nothing when they were hit alone.
+    # By the index of a shared fault, those of its victims that showed nothing when they were hit alone.
     _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))
 
     def merged(self) -> list[Weakness]:
@@ -84,7 +84,7 @@ class Weaknesses:
         """Record a sighting: merge it into a known weakness, confirm it, or ask for its fault to be repeated alone.
 
         A sighting is a weakness as one fault has shown it. It is confirmed at once if no restart has cured its damage,
-        if it needs no repetition and no other target of the same fault (its `rivals`) may be to blame, if the user has
+        if it needs no repetition and no other victim of the same fault (its `rivals`) may be to blame, if the user has
         accepted it, or if an earlier fault did the same lasting damage.
 
         `latest` is the index of the latest fault. If the sighting needs a repetition and `may_repeat` is false, the
@@ -121,7 +121,7 @@ class Weaknesses:
         seen again is confirmed. The others are dropped. `omission` says why the repetition has not tested the test,
         if that is so.
 
-        Return a verdict for each dropped suspicion, unless the first fault hit several targets and another of them (a
+        Return a verdict for each dropped suspicion, unless the first fault hit several victims and another of them (a
         rival) may have caused it. The verdict is PASS if the weakness is already confirmed by another fault, and
         otherwise UNKNOWN.
         """
@@ -160,15 +160,15 @@ class Weaknesses:
         self.confirmed.append(self.complete(application, sighting))
         if sighting.requests is not None and sighting.requests.is_users and not sighting.requests.entries:
             # The client is the user's own code, and it is unknown which services it calls. Its failures would put all
-            # targets of a shared fault under suspicion. So later faults on the weak service, and on the target that
-            # showed the weakness, are not shared. A target is a service or `caller=dependency`.
-            hit = sighting.weakness.service, own_target(sighting.test)
-            self.alone |= {test for test in application.tests() if own_target(test).partition("=")[0] in hit}
+            # victims of a shared fault under suspicion. So later faults on the weak service, and on the victim that
+            # showed the weakness, are not shared. A victim is a service or `caller=dependency`.
+            hit = sighting.weakness.service, own_victim(sighting.test)
+            self.alone |= {test for test in application.tests() if own_victim(test).partition("=")[0] in hit}
 
     def _confirm_incurable(self, application: Application, sighting: Sighting) -> None:
         """Confirm damage that no restart has cured.
 
-        Its fault can't be repeated on a service that is still broken, so the evidence names every target of that fault
+        Its fault can't be repeated on a service that is still broken, so the evidence names every victim of that fault
         that may be the cause.
         """
         if sighting.rivals:
@@ -178,15 +178,15 @@ class Weaknesses:
         self._confirm(application, sighting)
 
     def _rival_may_explain(self, earlier: Sighting, *, is_clear: bool) -> bool:
-        """Return whether another target of a shared fault may have caused a sighting that did not repeat.
+        """Return whether another victim of a shared fault may have caused a sighting that did not repeat.
 
-        `is_clear` says that the sighting's own target showed nothing when it was hit alone, which is remembered. Once
-        that is true of all targets of the fault, none of them explains the sighting.
+        `is_clear` says that the sighting's own victim showed nothing when it was hit alone, which is remembered. Once
+        that is true of all victims of the fault, none of them explains the sighting.
         """
         cleared = self._cleared[earlier.weakness.experiments[0]]
-        # `cleared` has the targets of the original fault that have shown nothing when they were hit alone.
+        # `cleared` has the victims of the original fault that have shown nothing when they were hit alone.
         if is_clear:
-            cleared.add(own_target(earlier.test))
+            cleared.add(own_victim(earlier.test))
         return bool(earlier.rivals) and not (is_clear and earlier.rivals <= cleared)
 
 

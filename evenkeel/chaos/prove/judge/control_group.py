@@ -1,7 +1,7 @@
 """Watches the control group, which is the set of probes whose services a fault should not affect.
 
 If many of these probes slow down, the cluster was overloaded, and the fault proves nothing. If the probes of one
-service fail, that service may have a hidden dependency on the fault's target.
+service fail, that service may have a hidden dependency on the fault's victim.
 
 A `trial` is the record of one fault, and a sighting is a weakness as that fault has shown it. A `Requests` object is
 one client with its calls. The user's journeys and Locust requests (`is_users`) are never in the control group.
@@ -43,7 +43,7 @@ def members(trial: Trial, application: Application) -> list[Requests]:
 def _was_redeployed(trial: Trial, service: str) -> bool:
     """Return whether pods of the service were replaced during the trial, or a new pod has restarted.
 
-    The service is no target of the fault, so somebody else has changed it. Its failures say nothing about the fault.
+    The service is no victim of the fault, so somebody else has changed it. Its failures say nothing about the fault.
     """
     was_deleted = any(trial.injected < pod.deleted <= trial.ended for pod in trial.pods_of(service))
     return any(was_deleted or pod.restarts for pod in trial.new_pods(service))
@@ -60,7 +60,7 @@ def overload(trial: Trial, application: Application) -> str:
     group = members(trial, application)
     slow = {requests.service or requests.name for requests in group if _has_slowed_down(trial, requests)}
     watched = {requests.service or requests.name for requests in group}
-    # One slow service among several may only have an unknown dependency on the target, so it proves no overload.
+    # One slow service among several may only have an unknown dependency on the victim, so it proves no overload.
     is_majority = 2 * len(slow) > len(watched)
     if is_majority or len(slow) > 2:
         return f"{join_truncated(sorted(slow))} slowed down without being touched"
@@ -75,9 +75,9 @@ def _has_slowed_down(trial: Trial, requests: Requests) -> bool:
 
 
 def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
-    """Yield a hidden dependency for each service that failed during the fault, but is not known to need its target.
+    """Yield a hidden dependency for each service that failed during the fault, but is not known to need its victim.
 
-    There is one sighting for each target of the fault. The sighting is only advice if the service has recovered.
+    There is one sighting for each victim of the fault. The sighting is only advice if the service has recovered.
     """
     fault = trial.fault
     failed = {member.service: member for member in reversed(failed_members(trial, application)) if member.service}
@@ -86,19 +86,19 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
             continue  # it calls another failed service, which explains its failures
         evidence = summary(trial, requests)
         invariant = Invariant.ISOLATION if requests.is_failing else None
-        for target in fault.targets:
-            # `origin` is the service that this target disturbs directly, and is reported as the hidden dependency.
-            [origin] = [target] if target in application.prerequisites else application.origins(fault, target)
+        for victim in fault.victims:
+            # `origin` is the service that this victim disturbs directly, and is reported as the hidden dependency.
+            [origin] = [victim] if victim in application.prerequisites else application.origins(fault, victim)
             workload = application.services[service].culprit
             yield Sighting(
                 weakness=Weakness(
                     WeaknessKind.HIDDEN_DEPENDENCY, service, origin, evidence, workload, invariant=invariant
                 ),
-                test=fault.test_for(target, origin),
+                test=fault.test_for(victim, origin),
                 requests=requests,
                 is_advice=invariant is None,
                 is_faint=True,  # the failures may be noise, so the fault is repeated after a longer baseline
-                rivals=application.suspects(fault, "") - {target},
+                rivals=application.suspects(fault, "") - {victim},
             )
 
 

@@ -1,6 +1,6 @@
 """Decides whether a fault that showed no weakness has tested its test at all.
 
-A `trial` is the record of its fault. A shared fault hits several targets at
+A `trial` is the record of its fault. A shared fault hits several victims at
 once. A `Requests` object is one client with its calls: a probe, or the user's own code (`is_users`), such as a journey.
 A real request (`is_real`) shows that a service does its job, which a health check does not.
 """
@@ -62,7 +62,7 @@ def omission(
     callers = application.callers_of(test.service)
     relevant = _reaching(application, trial, test)
     has_users_requests = any(requests.is_users or requests.is_defined for requests in relevant)
-    if trial.fault.target_of(test) in trial.unused:  # the fault's filter has hit no packet
+    if trial.fault.victim_of(test) in trial.unused:  # the fault's filter has hit no packet
         if test.stage is Stage.DNS:
             return Untested(test, Omission.UNSUPPORTED, NO_LOOKUP)
         if application.call(test).to_pods:
@@ -117,7 +117,7 @@ def omission(
 
     # The measurement is complete. It has tested the test if some client could have noticed a failure.
     is_seen = any(requests.is_real for requests in relevant) or (_stops_pods(test) and bool(relevant))
-    has_own_probes = any(target.kind == "app" for target in result.targets) and trial.fault.hits_nodes
+    has_own_probes = any(request.kind == "app" for request in result.targets) and trial.fault.hits_nodes
     return None if is_seen or has_own_probes else Untested(test, Omission.UNSUPPORTED, UNSEEN)
 
 
@@ -173,13 +173,13 @@ def _worst_case_s(trial: Trial, requests: Requests) -> float:
 
 
 def was_masked(application: Application, trial: Trial, test: PlannedTest) -> bool:
-    """Return whether another target of a shared fault broke the journeys that should have tested this test.
+    """Return whether another victim of a shared fault broke the journeys that should have tested this test.
 
-    That is the case if journeys were cured by restarts, but only of services that the test's target does not affect.
+    That is the case if journeys were cured by restarts, but only of services that the test's victim does not affect.
     """
-    target = trial.fault.target_of(test)
-    cures = {trial.resumed.get(client.name, "") for client in own_clients(application, trial, target)} - {""}
-    return len(trial.fault.targets) > 1 and bool(cures) and cures.isdisjoint(application.affected(trial.fault, target))
+    victim = trial.fault.victim_of(test)
+    cures = {trial.resumed.get(client.name, "") for client in own_clients(application, trial, victim)} - {""}
+    return len(trial.fault.victims) > 1 and bool(cures) and cures.isdisjoint(application.affected(trial.fault, victim))
 
 
 def _with_gaps(application: Application, trial: Trial, test: PlannedTest) -> list[Requests]:
@@ -199,12 +199,12 @@ def _with_gaps(application: Application, trial: Trial, test: PlannedTest) -> lis
 
 
 def may_show_more_alone(application: Application, trial: Trial, test: PlannedTest) -> bool:
-    """Return whether the other targets of a shared fault may have kept it from testing the test.
+    """Return whether the other victims of a shared fault may have kept it from testing the test.
 
-    The targets together may have starved the test's clients of CPU. Another target may also have stopped sending
+    The victims together may have starved the test's clients of CPU. Another victim may also have stopped sending
     requests or jobs to the test's service, so that the service made no calls.
     """
-    is_shared = len(trial.fault.targets) > 1
+    is_shared = len(trial.fault.victims) > 1
     gaps = _with_gaps(application, trial, test)
     if any(requests.was_throttled_since(trial.injected) for requests in gaps):
         return False  # another fault would meet the same rate limit
@@ -216,7 +216,7 @@ def _is_idle(application: Application, trial: Trial, test: PlannedTest) -> bool:
 
     That can happen to a service that gets no real requests from the clients, and is a worker or has callers.
     """
-    is_unused = trial.fault.target_of(test) in trial.unused
+    is_unused = trial.fault.victim_of(test) in trial.unused
     # A worker has no Service. `callers_of` includes the service itself, so more than one means that it has a caller.
     gets_work_from_others = (
         not application.services[test.service].app.service or len(application.callers_of(test.service)) > 1
@@ -233,11 +233,11 @@ def caveats(application: Application, trial: Trial, test: PlannedTest) -> Iterat
     if test.stage is Stage.SLOW and needs.needing(Scene.of_call(trial, application, test)):
         yield Caveat.FAILED_WHILE_SLOW
     service = application.services[test.service]
-    probed = {requests.target.service for requests in trial.requests if requests.target is not None}
+    probed = {requests.probe.service for requests in trial.requests if requests.probe is not None}
     unprobed_services = service.aliases - service.headless - probed  # the aliases are all Services with these pods
     if len(service.aliases) > 1 and unprobed_services:
         yield Caveat.OTHER_SERVICES
-    probed_ports = {urlsplit(requests.target.url).port for requests in trial.of([test.service]) if requests.target}
+    probed_ports = {urlsplit(requests.probe.url).port for requests in trial.of([test.service]) if requests.probe}
     if 0 < len(probed_ports) < service.ports:
         yield Caveat.OTHER_PORTS
     if test.stage is Stage.SILENT and max(service.probes_s, default=0.0) > durations.hold_s(service, Stage.SILENT):
@@ -263,4 +263,4 @@ def _stayed_reachable(application: Application, trial: Trial, test: PlannedTest)
 def _reaching(application: Application, trial: Trial, test: PlannedTest) -> list[Requests]:
     """Return the clients whose calls may reach the test's service, either directly or through its callers."""
     callers = application.callers_of(test.service)
-    return [*trial.of(callers), *own_clients(application, trial, trial.fault.target_of(test))]
+    return [*trial.of(callers), *own_clients(application, trial, trial.fault.victim_of(test))]

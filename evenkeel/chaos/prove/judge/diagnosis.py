@@ -23,5 +23,5 @@ def diagnose(trial: Trial, application: Application) -> list[Sighting]:
         violations = [causes.explain(scene, violation) for check in checks for violation in check(scene)]
         for sighting in (*violations, *advice.of_scene(scene, violations)):
             found.setdefault((sighting.test, sighting.weakness.key), sighting)
-    # Bystanders are services that failed although they are not known to need the fault's target.
+    # Bystanders are services that failed although they are not known to need the fault's victim.
     return [*found.values(), *control_group.bystanders(trial, application)]

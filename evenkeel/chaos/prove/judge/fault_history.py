@@ -31,7 +31,7 @@ from evenkeel.chaos.prove.judge.trial import Sighting, Trial
 from evenkeel.chaos.prove.plan import durations
 from evenkeel.chaos.prove.plan.durations import CLIENT_STEADY_S
 from evenkeel.chaos.prove.plan.model import Application, PlannedFault
-from evenkeel.chaos.result import Check, Target, Verdict
+from evenkeel.chaos.result import Check, RequestResult, Verdict
 
 CALLER_KIND = "caller"
 """The kind of the requests during the restart of a container. Unlike `app`, it measures no cell of the matrix."""
@@ -60,7 +60,7 @@ def of_fault(
     calls = [SavedCalls.of(sent.history) for sent in trial.requests] if trial else []
     if trial:
         requests = [
-            dataclasses.replace(sent, history=CallHistory.of(()), target=sent.target and sent.target.public)
+            dataclasses.replace(sent, history=CallHistory.of(()), probe=sent.probe and sent.probe.public)
             for sent in trial.requests
         ]
         trial = dataclasses.replace(trial, requests=requests)
@@ -101,10 +101,10 @@ def judged(history: History, policy: Profile) -> tuple[Conclusion, Trial | None]
     application, fault = section.application, section.fault
     outermost, trial = _split(history)
     block_sent_probes = outermost.probes.since < inf
-    client_results = [] if trial is None else targets(application, trial, outermost.clock)
+    client_results = [] if trial is None else request_results(application, trial, outermost.clock)
     if block_sent_probes and outermost.applications:
         # The block's probes of the application replace the run's probes, but not the user's own traffic.
-        client_results = [target for target in client_results if target.kind == TRAFFIC_KIND]
+        client_results = [request for request in client_results if request.kind == TRAFFIC_KIND]
     conclusion = judge(outermost, _with_time_to_start(history, policy), client_results)
     only_shown = {RECOVERY_CHECK} if trial is not None and has_lasting_damage(application, trial) else set()
     if fault.procedure.restarts_container and not fault.procedure.is_about_callers:
@@ -160,8 +160,8 @@ def has_lasting_damage(application: Application, trial: Trial) -> bool:
     return not application.affected(trial.fault).isdisjoint(trial.failing)
 
 
-def targets(application: Application, trial: Trial, clock: WallClock) -> list[Target]:
-    """Return a `Target`, the entry of run.json with the outages and their limit, for each relevant client.
+def request_results(application: Application, trial: Trial, clock: WallClock) -> list[RequestResult]:
+    """Return a `RequestResult`, the entry of run.json with the outages and their limit, for each relevant client.
 
     The user's journeys and Locust requests are always relevant. A probe is relevant if the fault may have affected its
     service. A probe that reuses a connection or keeps cookies must also have failed.
@@ -172,7 +172,7 @@ def targets(application: Application, trial: Trial, clock: WallClock) -> list[Ta
         start=trial.injected, end=trial.ended, rollback=rollback, format_timestamp=clock.format_timestamp
     )
     kind = CALLER_KIND if trial.fault.procedure.restarts_container else "app"
-    journey_s = max(journey_limit_s(application, trial.fault, target) for target in trial.fault.targets)
+    journey_s = max(journey_limit_s(application, trial.fault, victim) for victim in trial.fault.victims)
     results = []
     for requests in trial.requests:
         is_shown = requests.is_stateless or requests.is_users or trial.failures(requests)
@@ -185,18 +185,18 @@ def targets(application: Application, trial: Trial, clock: WallClock) -> list[Ta
         )
         # Include the successful calls from shortly before the fault, but not the failures from before it.
         sent = requests.history.between(trial.injected - 2 * CLIENT_STEADY_S, inf)
-        calls = until_timeout([call for call in sent if call.end >= trial.injected or call.ok], requests.target)
+        calls = until_timeout([call for call in sent if call.end >= trial.injected or call.ok], requests.probe)
         # The record is complete only up to the start of the oldest call that has not ended.
         until = min(requests.history.end, *requests.history.in_flight, inf)
-        target = call_results.measure(
+        request = call_results.measure(
             requests.name, calls, period, until, limit_s=inf if limit_s is None else limit_s, timeout_s=inf
         )
-        target = structs.replace(target, budget_s=limit_s)
-        if requests.was_throttled_since(trial.injected) and target.verdict is not Verdict.FAIL:
-            target = structs.replace(target, verdict=Verdict.UNKNOWN, reason=coverage.describe_throttling(requests))
-        if requests.target is not None:
-            fields = {field: getattr(requests.target, field) for field in ("application", "probe")}
-            fields |= {"functional": requests.is_real, "by_default": not requests.target.functional}
-            target = structs.replace(target, kind=kind, service=requests.service, **fields)
-        results.append(target)
+        request = structs.replace(request, budget_s=limit_s)
+        if requests.was_throttled_since(trial.injected) and request.verdict is not Verdict.FAIL:
+            request = structs.replace(request, verdict=Verdict.UNKNOWN, reason=coverage.describe_throttling(requests))
+        if requests.probe is not None:
+            fields = {field: getattr(requests.probe, field) for field in ("application", "probe")}
+            fields |= {"functional": requests.is_real, "by_default": not requests.probe.functional}
+            request = structs.replace(request, kind=kind, service=requests.service, **fields)
+        results.append(request)
     return results

@@ -1,7 +1,7 @@
 """Collects what the faults of a run have shown, and what they have left untested.
 
 A `trial` is the record of one fault. A sighting is a weakness as one fault has
-shown it. A shared fault hits several targets at once. A silence is the fault that drops a service's calls to one
+shown it. A shared fault hits several victims at once. A silence is the fault that drops a service's calls to one
 dependency, and so shows which requests need it.
 """
 
@@ -57,7 +57,7 @@ from evenkeel.chaos.prove.plan.scenarios import JUDGED_BY_SILENCE
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report.plan import describe_weakness
 
-MAX_ATTEMPTS = 3  # the most faults that a test gets without sharing them with other targets
+MAX_ATTEMPTS = 3  # the most faults that a test gets without sharing them with other victims
 NEVER_RESPONDED = "its requests fail without any fault; check its targetPort, its NetworkPolicies and `probes`"
 UNCLEAR = "its fault was overloaded, shared or disturbed by others, and there was no time to repeat it"
 
@@ -81,7 +81,7 @@ class Findings:
     _steady: set[str] = field(default_factory=set)  # services that have responded
     _unclear: set[PlannedTest] = field(default_factory=set)  # their fault overloaded the cluster
     _attempts: Counter[PlannedTest] = field(default_factory=Counter)
-    _disturbed: Counter[PlannedTest] = field(default_factory=Counter)  # faults during which others changed the target
+    _disturbed: Counter[PlannedTest] = field(default_factory=Counter)  # faults during which others changed the victim
     _measured_cells: dict[PlannedTest, Cell] = field(default_factory=dict)
 
     @property
@@ -175,7 +175,7 @@ class Findings:
         `application` is the state before the fault, and `shown` is the fault's conclusion. If somebody else interfered
         or the cluster was overloaded, a bad result blames no service, and its tests usually get another fault.
         """
-        if len(fault.targets) == 1:
+        if len(fault.victims) == 1:
             self._attempts.update(fault.tests)
         tested_by_own_probes = {
             service.name: service.detail for service in shown.measured.services if service.evidence is Evidence.TESTED
@@ -238,7 +238,7 @@ class Findings:
         self._results.append(conclusion.result())
 
     def suspect(self, application: Application, sightings: Iterable[Sighting]) -> None:
-        """Record sightings of the latest fault. Most of them cause the fault to be repeated with only one target."""
+        """Record sightings of the latest fault. Most of them cause the fault to be repeated with only one victim."""
         for sighting in sightings:
             may_repeat = self._attempts[sighting.test] < MAX_ATTEMPTS
             self.weaknesses.add(application, sighting, latest=len(self._results) - 1, may_repeat=may_repeat)
@@ -254,11 +254,11 @@ class Findings:
         """Record the result of the latest fault for one test: tested, not measured, or in need of another fault.
 
         `seen` has the weaknesses that this fault showed for it, and `cells` has its
-        measured cells of the failure matrix. The test stays pending, and gets another fault, if other targets of the
+        measured cells of the failure matrix. The test stays pending, and gets another fault, if other victims of the
         same fault may have hidden its result, or if a weakness must be repeated. Otherwise it counts as tested, unless
         the fault found nothing worse than advice and there is an `omission`: a reason why that proves nothing.
         """
-        alone = self.weaknesses.alone  # the tests whose next fault must hit no other target
+        alone = self.weaknesses.alone  # the tests whose next fault must hit no other victim
         if not seen and test not in alone and coverage.may_show_more_alone(application, trial, test):
             alone.add(test)
             return
@@ -332,7 +332,7 @@ class Findings:
         Those are the other faults on a call that no request makes, and further abrupt losses of a dependency from which
         the caller is already known not to recover.
         """
-        if test.stage is Stage.SILENT and trial.fault.target_of(test) in trial.unused:
+        if test.stage is Stage.SILENT and trial.fault.victim_of(test) in trial.unused:
             unused = application.call(test)
             # Another workload of the caller may still need the dependency.
             is_needed = unused.to_pods or test.workload
@@ -357,7 +357,7 @@ class Findings:
     def _discard(self, fault: PlannedFault, shown: Conclusion, reason: str) -> None:
         """Keep the result of a fault that overloaded the cluster, but blame no service for it.
 
-        Its tests get another fault with fewer targets, unless they have had too many attempts.
+        Its tests get another fault with fewer victims, unless they have had too many attempts.
         """
         self.overloads += 1
         self._unclear.update(fault.tests)
@@ -376,7 +376,7 @@ class Findings:
         Each test gets another fault, unless it has been disturbed `MAX_ATTEMPTS` times, the fault was stopped, or
         the cluster has not healed.
         """
-        if len(fault.targets) == 1:
+        if len(fault.victims) == 1:
             # `add` has counted this fault as an attempt, but a disturbed one must not use up the repetitions.
             self._attempts.subtract(fault.tests)
         self._disturbed.update(fault.tests)
@@ -430,8 +430,8 @@ def _with_support(application: Application, trial: Trial, sighting: Sighting) ->
 def _with_one_culprit(sightings: Sequence[Sighting]) -> list[Sighting]:
     """Return the sightings so that all incurable ones of the same client share one weakness.
 
-    A shared fault yields a sighting for each target that may have broken the client. The fault can't be repeated to
-    tell the targets apart, so the first sighting's weakness stands for all of them.
+    A shared fault yields a sighting for each victim that may have broken the client. The fault can't be repeated to
+    tell the victims apart, so the first sighting's weakness stands for all of them.
     """
     first: dict[str, Weakness] = {}
     merged = []

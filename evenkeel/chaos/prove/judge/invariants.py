@@ -93,7 +93,7 @@ def _has_other_cause(scene: Scene, requests: Requests) -> bool:
     fault, application = scene.trial.fault, scene.application
     if not fault.hits_nodes:
         return False
-    others = set(application.origins(fault, fault.targets[0])) - {scene.service}
+    others = set(application.origins(fault, fault.victims[0])) - {scene.service}
     return bool(others if requests.is_users else others & application.needs(requests.service, with_soft=True))
 
 
@@ -103,7 +103,7 @@ def _rejected_sessions(trial: Trial, requests: Requests) -> list[Call]:
     These are rejections with an error that no stateless client of the same service got. Fewer than `MIN_CALLS` of them
     prove nothing, and the list is then empty.
     """
-    if requests.target is None or not requests.target.cookies:
+    if requests.probe is None or not requests.probe.cookies:
         return []
     others = (other for other in trial.of([requests.service]) if other.is_stateless)
     common = {call.error for other in others for call in trial.calls(other)}
@@ -116,7 +116,7 @@ def _rejected_sessions(trial: Trial, requests: Requests) -> list[Call]:
 def isolation(scene: Scene) -> Iterator[Sighting]:
     """Yield the violations of isolation.
 
-    A fault may restart no container except those of its target, and may harm only the requests that need its target.
+    A fault may restart no container except those of its victim, and may harm only the requests that need its victim.
 
     Restarts are looked for in the callers of the scene's service, and in that service itself if the fault only took a
     dependency from it. Harm to requests is checked only for a fault on calls.
@@ -270,7 +270,7 @@ def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Sig
         else:
             symptom = f"calls of {journey.name} that began after the fault was over still failed their check"
         sighting = scene.sighting(invariant, kind, f"{symptom}; a restart of {service} cured it", journey, blamed)
-        # Of the fault's other targets, only those that may have disturbed the restarted service remain suspects.
+        # Of the fault's other victims, only those that may have disturbed the restarted service remain suspects.
         rivals = sighting.rivals & scene.application.suspects(trial.fault, service)
         yield replace(sighting, lasts=is_down, is_stalled=not is_down, rivals=rivals)
 

@@ -47,28 +47,28 @@ def exceeded(
         seconds = None if impact.cut_short else impact.seconds
         measured = replace(outcome.cell, effect=impact.effect, seconds=seconds, share=impact.share, blocked=False)
         is_in_baseline = _is_in_baseline(application, name, measured)
-        # A fault on nodes blames the service that was out. A fault on pods blames each target that may be the cause.
-        targets = application.suspects(fault, "" if fault.hits_nodes else name)
-        for target in sorted(targets):
-            blamed = name if fault.hits_nodes else target
+        # A fault on nodes blames the service that was out. A fault on pods blames each victim that may be the cause.
+        victims = application.suspects(fault, "" if fault.hits_nodes else name)
+        for victim in sorted(victims):
+            blamed = name if fault.hits_nodes else victim
             if blamed != name and blamed in explained:
                 continue  # they call each other
             text = evidence if blamed == name else f"through {name}, {evidence}"
             weakness = _weakness(application, blamed, text, {outcome.test.column: seconds})
             yield Sighting(
                 weakness=replace(weakness, accepted_by="the baseline" if blamed == name and is_in_baseline else ""),
-                test=outcome.test if fault.hits_nodes else fault.test_for(target, target),
+                test=outcome.test if fault.hits_nodes else fault.test_for(victim, victim),
                 requests=max(trial.of([name]), key=lambda requests: len(trial.failures(requests)), default=None),
-                rivals=targets - {target},
+                rivals=victims - {victim},
                 is_predicted=is_predicted and blamed == name,
                 limit_s=limit_s,
             )
 
 
 def _of_journeys(application: Application, trial: Trial, scenario: Scenario, explained: set[str]) -> Iterator[Sighting]:
-    """Yield a sighting for each journey whose outage exceeded its limit, once for each target that may be the cause.
+    """Yield a sighting for each journey whose outage exceeded its limit, once for each victim that may be the cause.
 
-    A journey is the user's own function that acts as a client, and a target is a service, node or zone that the fault
+    A journey is the user's own function that acts as a client, and a victim is a service, node or zone that the fault
     hit. `explained` has the services that already have a weakness or a long outage. Their effect on a journey is not
     reported again.
     """
@@ -81,13 +81,13 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
         # The outage has no known length if it lasted until the end, or until the nodes were brought back.
         cut_short = requests.is_failing or (fault.hits_nodes and is_failing(trial.calls(requests), trial.lifted, 0))
         seconds = None if cut_short else outage.proven_s
-        targets = suspects(application, fault, requests)
-        for target in sorted(target for target in targets if requests in own_clients(application, trial, target)):
-            tested = _tested(fault, target)
-            if not explained.isdisjoint(application.affected(fault, target).union(tested)):
+        victims = suspects(application, fault, requests)
+        for victim in sorted(victim for victim in victims if requests in own_clients(application, trial, victim)):
+            tested = _tested(fault, victim)
+            if not explained.isdisjoint(application.affected(fault, victim).union(tested)):
                 continue
-            blamed, *_ = application.origins(fault, target) or tested
-            limit_s = journey_limit_s(application, fault, target)
+            blamed, *_ = application.origins(fault, victim) or tested
+            limit_s = journey_limit_s(application, fault, victim)
             if compare(outage, limit_s) is Comparison.OVER:
                 evidence = (
                     f"{requests.name} fails for {_length(outage.proven_s, cut_short)} if {scenario.traits.condition}"
@@ -96,27 +96,27 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
                     weakness=_weakness(
                         application, blamed, f"{evidence}; the limit is {limit_s:g} s", {scenario.label: seconds}
                     ),
-                    test=fault.test_for(target, blamed),
+                    test=fault.test_for(victim, blamed),
                     requests=requests,
-                    rivals=targets - {target},
+                    rivals=victims - {victim},
                     limit_s=limit_s,
                 )
 
 
-def journey_limit_s(application: Application, fault: PlannedFault, target: str) -> float:
-    """Return the longest outage, in seconds, that a journey may have when the fault hits `target`.
+def journey_limit_s(application: Application, fault: PlannedFault, victim: str) -> float:
+    """Return the longest outage, in seconds, that a journey may have when the fault hits `victim`.
 
-    The policy has no limits for journeys, so this is the highest limit of the services that the target disturbs. It is
+    The policy has no limits for journeys, so this is the highest limit of the services that the victim disturbs. It is
     infinite if one of them has no limit.
     """
-    affected = application.affected(fault, target).union(_tested(fault, target)) if fault.scenario else ()
+    affected = application.affected(fault, victim).union(_tested(fault, victim)) if fault.scenario else ()
     cells = [application.cell(PlannedTest(name, fault.scenario)) for name in affected]
     return max((inf if cell.allowed_s is None else cell.allowed_s for cell in cells if cell), default=inf)
 
 
-def _tested(fault: PlannedFault, target: str) -> list[str]:
-    """Return the services that one target of the fault tests."""
-    return [test.service for test in fault.tests] if fault.hits_nodes else [target]
+def _tested(fault: PlannedFault, victim: str) -> list[str]:
+    """Return the services that one victim of the fault tests."""
+    return [test.service for test in fault.tests] if fault.hits_nodes else [victim]
 
 
 def _length(seconds: float, cut_short: bool) -> str:

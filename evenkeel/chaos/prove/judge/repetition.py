@@ -27,14 +27,14 @@ def is_repeated_by_rollback(application: Application, trial: Trial, sighting: Si
     applies only to weaknesses that show when a pod starts or stops.
     """
     fault, requests = trial.fault, sighting.requests
-    if fault.kind is not Scenario.ROLLOUT or len(fault.targets) > 1:
+    if fault.kind is not Scenario.ROLLOUT or len(fault.victims) > 1:
         return False
     if requests is None or sighting.weakness.kind not in _TIED_TO_A_POD:
         return False
     if sighting.is_faint and _longest_success_s(trial, requests) < LONG_BASELINE_S:
         return False  # so few failures may be noise
     # The rollback begins while the last pod of the first revision may still be stopping.
-    exits = [pod.exited for pod in trial.pods_of(fault.targets[0]) if pod.deleted < trial.lifted]
+    exits = [pod.exited for pod in trial.pods_of(fault.victims[0]) if pod.deleted < trial.lifted]
     boundary = max([trial.lifted, *exits]) + PROPAGATION_S
     if outages.is_failing(trial.calls(requests), boundary, within_s=0):
         return False  # one outage spans both halves, so it must not count twice

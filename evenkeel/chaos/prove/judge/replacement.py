@@ -43,11 +43,11 @@ class Replacement:
         Only a stateless probe of this service can show that. Its failures must begin soon after the pod became Ready,
         and a failure that may have reached a stopping pod is left out.
         """
-        if requests.service != self.service or requests.target is None or not requests.is_stateless:
+        if requests.service != self.service or requests.probe is None or not requests.is_stateless:
             return []
         # An address that a resolver has cached, or that no longer exists, is not the new pod's doing.
         outcomes_from_pod = (
-            _RESPONSES if is_by_name(requests.target) else (*_RESPONSES, ProbeOutcome.REFUSED, ProbeOutcome.CLOSED)
+            _RESPONSES if is_by_name(requests.probe) else (*_RESPONSES, ProbeOutcome.REFUSED, ProbeOutcome.CLOSED)
         )
         # `after_start_s` is finite only for the calls during which a new pod was Ready.
         failed = [call for call in self.trial.failures(requests) if self.after_start_s(call) < inf]
@@ -93,7 +93,7 @@ class Replacement:
         is_stopping = pod.deleted <= call.end and call.start <= pod.exited
         if requests.service != self.service:
             return is_stopping and pod.exited - EXIT_REPORT_S <= call.end <= pod.exited + PROPAGATION_S
-        if requests.target is not None and requests.target.reuse:
+        if requests.probe is not None and requests.probe.reuse:
             return is_stopping
         was_not_accepted = outcome(call) not in _RESPONSES and pod.has_readiness_probe
         return _may_have_reached(pod, call) and (call.start < pod.deleted or was_not_accepted)

@@ -208,8 +208,8 @@ def _with_client(application: Application, sighting: Sighting, settings: Setting
         procedure = PROCEDURES[sighting.test.kind]
         needs_requests = procedure.is_held or procedure.restarts_container or _is_restart_of_other(sighting)
         return _block(_call("probe", service.row.name), lines) if needs_requests and service.app.service else lines
-    if requests.target is not None:
-        client = _call("probe", requests.target.service, requests.target.request)
+    if requests.probe is not None:
+        client = _call("probe", requests.probe.service, requests.probe.request)
     elif requests.journey:
         client = f"chaos.journey({_path(requests.journey)})"
     else:
@@ -227,7 +227,7 @@ def _journeys(sighting: Sighting) -> dict[str, str]:
     """Return a variable name for each journey that the test must run, by the journey's PATH::NAME.
 
     If a client has shown the weakness, the test needs only the journeys that had a burst. Otherwise it needs all
-    journeys that may reach the target.
+    journeys that may reach the victim.
     """
     own = sighting.requests.journey if sighting.requests else ""
     needed = sighting.bursts if sighting.requests else sighting.journeys

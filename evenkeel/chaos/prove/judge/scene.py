@@ -1,6 +1,6 @@
 """A scene is the part of a trial that concerns one service. Invariants, causes and advice each examine a scene.
 
-A trial is the record of one fault. A target is what the fault hits, and a shared
+A trial is the record of one fault. A victim is what the fault hits, and a shared
 fault has several. A `Requests` object is one client with its calls: a probe of one `service`, or the user's own code
 (`is_users`). A journey's `entries` are the services to which it connects, and are empty if that is unknown.
 """
@@ -41,7 +41,7 @@ class Scene:
     @property
     def own_clients(self) -> list[Requests]:
         """The user's journeys and Locust requests that this part of the fault may have disturbed."""
-        return own_clients(self.application, self.trial, self.trial.fault.target_of(self.test))
+        return own_clients(self.application, self.trial, self.trial.fault.victim_of(self.test))
 
     def callers(self) -> Iterator[tuple[str, str]]:
         """Yield a pair (caller, service that it calls) for each direct or indirect caller of the scene's service.
@@ -96,21 +96,21 @@ class Scene:
     def _rivals(self, requests: Requests) -> frozenset[str]:
         if requests.service:
             return self.rivals(requests.service)
-        return suspects(self.application, self.trial.fault, requests) - {self.trial.fault.target_of(self.test)}
+        return suspects(self.application, self.trial.fault, requests) - {self.trial.fault.victim_of(self.test)}
 
     def rivals(self, service: str) -> frozenset[str]:
-        """Return the fault's other targets that may have disturbed a service."""
+        """Return the fault's other victims that may have disturbed a service."""
         fault = self.trial.fault
         if fault.kind is Stage.SILENT and service == self.test.service:
             return frozenset()  # the callers in a shared silence can't reach each other
-        return self.application.suspects(fault, service) - {fault.target_of(self.test)}
+        return self.application.suspects(fault, service) - {fault.victim_of(self.test)}
 
     def loses_several(self, service: str) -> bool:
         """Return whether the disrupted nodes ran pods of at least two services among `service` and its dependencies."""
         fault = self.trial.fault
         if not fault.hits_nodes:
             return False
-        origins = self.application.origins(fault, fault.targets[0])
+        origins = self.application.origins(fault, fault.victims[0])
         return len(self.application.needs(service, with_soft=True).intersection(origins)) > 1
 
     def first_trouble(self, service: str) -> float:
@@ -133,32 +133,32 @@ def scenes(trial: Trial, application: Application) -> Iterator[Scene]:
     are the services whose pods it hit.
     """
     fault = trial.fault
-    for target in fault.targets:
+    for victim in fault.victims:
         if fault.procedure.is_about_callers:
-            for test in fault.tests_of(target):
+            for test in fault.tests_of(victim):
                 yield Scene.of_call(trial, application, test)
         else:
-            for service in application.origins(fault, target):
-                yield Scene(trial, application, fault.test_for(target, service), service, fault.procedure.takes_away)
+            for service in application.origins(fault, victim):
+                yield Scene(trial, application, fault.test_for(victim, service), service, fault.procedure.takes_away)
 
 
 def suspects(application: Application, fault: PlannedFault, requests: Requests) -> frozenset[str]:
-    """Return the targets of a fault that may have disturbed a client.
+    """Return the victims of a fault that may have disturbed a client.
 
-    If a journey is not known to need any of the targets, all are returned, because it may have an unknown dependency.
+    If a journey is not known to need any of the victims, all are returned, because it may have an unknown dependency.
     """
     if requests.service:
         return application.suspects(fault, requests.service)
     needed = (
-        target for target in fault.targets if application.may_need(requests.entries, application.origins(fault, target))
+        victim for victim in fault.victims if application.may_need(requests.entries, application.origins(fault, victim))
     )
-    return frozenset(needed) or frozenset(fault.targets)
+    return frozenset(needed) or frozenset(fault.victims)
 
 
-def own_clients(application: Application, trial: Trial, target: str) -> list[Requests]:
-    """Return the user's journeys and Locust requests that one target of the trial's fault may have disturbed.
+def own_clients(application: Application, trial: Trial, victim: str) -> list[Requests]:
+    """Return the user's journeys and Locust requests that one victim of the trial's fault may have disturbed.
 
-    The target must be among the client's `suspects`. A client that is known not to need the target is included only if
+    The victim must be among the client's `suspects`. A client that is known not to need the victim is included only if
     it was clearly harmed, which suggests an unknown dependency.
     """
     fault = trial.fault
@@ -166,15 +166,15 @@ def own_clients(application: Application, trial: Trial, target: str) -> list[Req
     return [
         client
         for client in clients
-        if target in suspects(application, fault, client)
+        if victim in suspects(application, fault, client)
         if not client.entries
-        or application.may_need(client.entries, application.origins(fault, target))
+        or application.may_need(client.entries, application.origins(fault, victim))
         or _is_harmed(trial, client)
     ]
 
 
 def _is_harmed(trial: Trial, bystander: Requests) -> bool:
-    """Return whether a journey that is not known to need the target has lost work, still fails, or failed often.
+    """Return whether a journey that is not known to need the victim has lost work, still fails, or failed often.
 
     A single failure does not count, because it is more likely noise than an unknown dependency.
     """

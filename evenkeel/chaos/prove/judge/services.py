@@ -32,7 +32,7 @@ def tested_by(application: Application, trial: Trial, test: PlannedTest) -> Iter
     if trial.fault.hits_nodes or test.stage is Stage.AWAY_AT_START:
         return
     for requests in real:
-        has_one_cause = suspects(application, trial.fault, requests) == {trial.fault.target_of(test)}
+        has_one_cause = suspects(application, trial.fault, requests) == {trial.fault.victim_of(test)}
         if has_one_cause and len(trial.failures(requests)) >= MIN_CALLS:
             yield from ((name, f"through {requests.name}") for name in (test.service, test.dependency) if name)
 

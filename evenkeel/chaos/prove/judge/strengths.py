@@ -25,7 +25,7 @@ def measure(scene: Scene) -> DependencyOutcome | None:
     hanging = needs.hanging(trial, call.caller)
     if requests := hanging or needs.needing(scene):
         if requests.is_users and len(suspects(scene.application, trial.fault, requests)) > 1:
-            return None  # another target of the same fault may have made the user's code fail
+            return None  # another victim of the same fault may have made the user's code fail
         response = Response.HANGS if hanging else Response.FAILS
         evidence = summary(trial, requests)
         recovers = recovers if call.caller in trial.failing else Recovery.YES
@@ -42,6 +42,6 @@ def measure(scene: Scene) -> DependencyOutcome | None:
         response=response,
         recovers=recovers,
         evidence=evidence,
-        probes=sorted({probe.target.request for probe in trial.of([call.caller]) if probe.target is not None}),
+        probes=sorted({probe.probe.request for probe in trial.of([call.caller]) if probe.probe is not None}),
         workload_digest=service.digest,
     )

@@ -20,7 +20,7 @@ from evenkeel.chaos.clients.probes import probes
 from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.pod_lives import PodLife
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.chaos.prove.plan.durations import CLIENT_STEADY_S
 from evenkeel.chaos.prove.plan.model import PlannedFault
@@ -43,7 +43,7 @@ class Requests:
     name: str
     history: CallHistory
     service: str = ""  # its row in the failure matrix; a journey or a locustfile may reach any
-    target: Target | None = None  # the probe's configuration; None for a journey or a locustfile
+    probe: Probe | None = None  # the probe's configuration; None for a journey or a locustfile
     journey: str = ""  # PATH::NAME
     entries: frozenset[str] = frozenset()  # the services to which a journey connects; empty if that is not known
     throttled: Sequence[float] = ()  # when a call was refused with status 429, or held back after that
@@ -51,36 +51,36 @@ class Requests:
     @property
     def is_users(self) -> bool:
         """Whether the user's own code makes the calls."""
-        return self.target is None
+        return self.probe is None
 
     @property
     def is_real(self) -> bool:
         """Whether the calls show that a service does its job, and not only that it is reachable."""
-        return self.target is None or Sent(self.target, self.history.calls).is_served
+        return self.probe is None or Sent(self.probe, self.history.calls).is_served
 
     @property
     def may_be_real(self) -> bool:
         """Whether the calls can show a weakness. That includes those whose response could be a login page."""
-        return self.target is None or Sent(self.target, self.history.calls).may_be_served
+        return self.probe is None or Sent(self.probe, self.history.calls).may_be_served
 
     @property
     def is_defined(self) -> bool:
         """Whether the client is a probe that the policy defines, and its calls may be real."""
-        return self.target is not None and self.target.functional and self.may_be_real
+        return self.probe is not None and self.probe.functional and self.may_be_real
 
     @property
     def is_stateless(self) -> bool:
         """Whether each call is known to be independent of the earlier ones."""
-        return self.target is not None and not (self.target.reuse or self.target.cookies)
+        return self.probe is not None and not (self.probe.reuse or self.probe.cookies)
 
     @property
     def label(self) -> str:
         """The name for a sentence that already names the service."""
-        return self.name if self.target is None else self.name.replace(f" to {self.target.service}", "")
+        return self.name if self.probe is None else self.name.replace(f" to {self.probe.service}", "")
 
     def connects_to(self, service: str) -> bool:
         """Return whether each call opens a new connection to this Service, named NAMESPACE/NAME."""
-        return self.is_stateless and self.target is not None and self.target.service == service
+        return self.is_stateless and self.probe is not None and self.probe.service == service
 
     def was_throttled_since(self, start: float) -> bool:
         """Return whether a rate limit has kept the client from measuring at any time after `start`."""
@@ -130,7 +130,7 @@ class Requests:
     def _has_just_succeeded(self) -> bool:
         """Whether the last `CLIENT_STEADY_S` seconds were measured, and none of their calls failed or is overdue."""
         history, latest = self.history, self._latest(CLIENT_STEADY_S)
-        timeout_s = probes.HANG_S if self.target is None else self.target.timeout_s
+        timeout_s = probes.HANG_S if self.probe is None else self.probe.timeout_s
         is_overdue = any(start < history.end - timeout_s for start in history.in_flight)
         if history.unmeasured_between(history.end - CLIENT_STEADY_S, inf):
             return False
@@ -192,7 +192,7 @@ class Trial:
     stalled: Collection[str] = ()  # those of them whose calls had succeeded again before, while their work was not done
     corrected_by: Mapping[str, str] = field(default_factory=dict)  # by journey, whose restart made its checks hold
     liveness_kills: Mapping[str, int] = field(default_factory=dict)  # by the UID of a pod
-    unused: Collection[str] = ()  # the targets of a fault on calls that had no packet
+    unused: Collection[str] = ()  # the victims of a fault on calls that had no packet
     incurable: Collection[str] = ()  # the services and journeys that still failed after all repairs
     failed_in_repair: Collection[str] = ()  # the control group's clients that failed during the repairs
     bursts: Collection[str] = ()  # the journeys whose calls overlapped
@@ -217,15 +217,15 @@ class Trial:
         return sorted(at - self.injected for at in times if self.injected <= at <= self.ended)
 
     def start_times(self) -> dict[str, float]:
-        """Return the seconds that the slowest new pod of each target took to become Ready, if nothing held it up."""
-        targets = self.fault.targets if self.fault.kind in (Scenario.ROLLOUT, Scenario.POD) else ()
-        new = {name: [pod for pod in self.new_pods(name) if pod.ready] for name in targets}
+        """Return the seconds that the slowest new pod of each probe took to become Ready, if nothing held it up."""
+        probe_names = self.fault.victims if self.fault.kind in (Scenario.ROLLOUT, Scenario.POD) else ()
+        new = {name: [pod for pod in self.new_pods(name) if pod.ready] for name in probe_names}
         return {name: max(pod.ready[0] - pod.created for pod in pods) for name, pods in new.items() if pods}
 
     def stop_times(self) -> dict[str, float]:
-        """Return the seconds from the deletion to the exit of the slowest pod, for each target of a rollout."""
-        targets = self.fault.targets if self.fault.kind is Scenario.ROLLOUT else ()
-        old = {name: [pod for pod in self.pods_of(name) if pod.exited < inf] for name in targets}
+        """Return the seconds from the deletion to the exit of the slowest pod, for each probe of a rollout."""
+        probe_names = self.fault.victims if self.fault.kind is Scenario.ROLLOUT else ()
+        old = {name: [pod for pod in self.pods_of(name) if pod.exited < inf] for name in probe_names}
         return {name: max(pod.exited - pod.deleted for pod in pods) for name, pods in old.items() if pods}
 
     def calls(self, requests: Requests) -> list[Call]:
@@ -240,7 +240,7 @@ class Trial:
         return failed if not noise or len(failed) > NOISE_FACTOR * (noise * len(calls) + 1) else []
 
     def has_failed_often(self, requests: Requests) -> bool:
-        """Return whether enough calls have failed to count against a client that does not need the fault's target."""
+        """Return whether enough calls have failed to count against a client that does not need the fault's victim."""
         return len(self.failures(requests)) >= MIN_BYSTANDER_FAILURES
 
     def unmeasured(self, requests: Requests) -> list[tuple[float, float]]:
@@ -273,8 +273,8 @@ class Sighting:
     is_advice: bool = False  # it is a design choice, which has harmed no request beyond the fault itself
     is_faint: bool = False  # it may be noise, so its fault is repeated after a longer baseline
     is_intermittent: bool = False  # two faults have shown it, but one between them has not
-    rivals: frozenset[str] = frozenset()  # the other targets of the same fault that may be to blame
-    journeys: Sequence[str] = ()  # PATH::NAME of those that may need the fault's target
+    rivals: frozenset[str] = frozenset()  # the other victims of the same fault that may be to blame
+    journeys: Sequence[str] = ()  # PATH::NAME of those that may need the fault's victim
     bursts: Sequence[str] = ()  # those of them whose calls overlapped
     is_predicted: bool = False  # the estimate says the same, which takes the place of a repetition
     is_repeated: bool = False  # the rollback of its rollout has shown it again

@@ -1,6 +1,6 @@
 """Estimates how long a fault takes, from the failure matrix and the timing of the pods.
 
-A fault's targets are what it hits, and its tests are the tests of the plan that it covers.
+A fault's victims are what it hits, and its tests are the tests of the plan that it covers.
 """
 
 from __future__ import annotations
@@ -122,7 +122,7 @@ def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
         return {test.service for test in fault.tests if application.call(test).breaks_caller}
     if fault.kind in (Stage.SLOW, Stage.LOST_RESPONSES, Stage.AWAY_AT_START, Stage.DNS, Stage.PROCESS):
         return set()
-    hit = {name for target in fault.targets for name in application.origins(fault, target)}
+    hit = {name for victim in fault.victims for name in application.origins(fault, victim)}
     return {call.caller for call in application.calls if call.breaks_caller and call.dependency in hit}
 
 
@@ -160,18 +160,18 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
         steps = fault.procedure.steps
         return max(hold_s(caller, fault.kind) for caller in callers), sum(_STEPS_S.get(step, 0) for step in steps)
     if fault.kind is Stage.AWAY_AT_START:
-        patches_s = withdrawal_s(application, application.called_services(fault)) + 2.0 * len(fault.targets)
+        patches_s = withdrawal_s(application, application.called_services(fault)) + 2.0 * len(fault.victims)
         return max(_away_s(application, test) for test in fault.tests), patches_s
     if fault.kind is Stage.RESTARTED:
-        return MIN_OBSERVATION_S + application.prerequisites[fault.targets[0]].start_s, 0.0
+        return MIN_OBSERVATION_S + application.prerequisites[fault.victims[0]].start_s, 0.0
     outages_s = _outages_s(application, fault)
     outage_s = max((seconds for seconds in outages_s if seconds is not None), default=0.0)
-    hit = [application.services[name] for target in fault.targets for name in application.origins(fault, target)]
+    hit = [application.services[name] for victim in fault.victims for name in application.origins(fault, victim)]
     start_s = max((service.start_s for service in hit), default=0.0)
     if fault.kind in (Scenario.POD, Stage.CRASH, Stage.PROCESS):
         return max(outage_s, start_s), 0.0
     if fault.kind is Stage.GONE:
-        return max(MIN_OBSERVATION_S, start_s), 2.0 * len(fault.targets)
+        return max(MIN_OBSERVATION_S, start_s), 2.0 * len(fault.victims)
     if fault.kind is Scenario.ROLLOUT:
         rollout_s = max(outage_s, *(service.replicas * service.start_s + service.stop_s for service in hit))
         return rollout_s, rollout_s  # the rollback is a rollout too

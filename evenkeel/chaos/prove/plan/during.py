@@ -19,7 +19,7 @@ from evenkeel.chaos.experiment.observation import ObservationPlan
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps import policy_match
 from evenkeel.chaos.history.follower import FORBIDDEN, NODES_PATH
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.prove.plan.estimation import Estimates, estimate
 from evenkeel.chaos.prove.plan.scope import Scope
 from evenkeel.kube.objects.networking import Service
@@ -53,7 +53,7 @@ def plan(settings: Settings, scope: Scope, *, probe_pods: bool) -> tuple[Observa
     estimates, profile = estimate(settings, scope), settings.load_profile()
     requests = _find_requests(estimates, settings, profile, rest, probe_pods=probe_pods, all_chosen=bool(scope.name))
     policy_match.require_all(settings, profile, estimates.snapshot)
-    if any(request.target.api for request in requests):
+    if any(request.probe.api for request in requests):
         raise UsageError("a URL of the API server's service proxy can't be observed; use the service's own URL")
     services = estimates.application.services
     unprobed = sorted(services.keys() - {request.row.name for request in requests})
@@ -135,18 +135,18 @@ def _find_requests(
             context_of_all = replace(context, applications=_all_applications(estimates))
             from_pods = placements.usable(context_of_all, _health_checks(context, name, service.aliases))
             other_ports = _tcp_ports(estimates.snapshot, name)[1:]
-        for targets, is_inside in ((outside, False), (from_pods, True)):
+        for probe_requests, is_inside in ((outside, False), (from_pods, True)):
             requests += [
                 ObservedRequest(
                     service.row,
-                    replace(target, service=name),
+                    replace(probe, service=name),
                     _needs(rows, name),
                     is_inside,
                     other_ports,
                     service.names,
                     service.replicas > 1,
                 )
-                for target in targets
+                for probe in probe_requests
             ]
     if not requests and probe_pods:
         raise UsageError("no service can be probed: name one or a namespace, or give it `probes` in the policy")
@@ -154,19 +154,19 @@ def _find_requests(
         raise UsageError(f"no chosen service has a URL, so nothing would be observed: {HOW_TO_PROBE}")
     if routes.DNS in profile.inside and any(request.inside for request in requests):
         requests.append(_dns(rows, estimates.snapshot, profile))
-    if (count := sum(request.inside for request in requests)) > inside.MAX_TARGETS:
+    if (count := sum(request.inside for request in requests)) > inside.MAX_PROBES:
         raise UsageError(
-            f"probe pods send at most {inside.MAX_TARGETS} probes, and these services need {count}; "
+            f"probe pods send at most {inside.MAX_PROBES} probes, and these services need {count}; "
             "choose fewer, or set `inside: [service, headless]` in the policy"
         )
     return requests
 
 
-def _health_checks(context: ExperimentContext, name: str, aliases: Collection[str]) -> list[Target]:
+def _health_checks(context: ExperimentContext, name: str, aliases: Collection[str]) -> list[Probe]:
     """Return the default probes of the service `name`, without those of other Services in front of its workloads."""
     applications = [replace(app, service=name.partition("/")[2]) for app in context.applications]
-    targets = routes.default_targets(context.rest, applications, context.internal_routes)
-    return list({target.name: target for target in targets if target.service in aliases}.values())
+    probes = routes.default_probes(context.rest, applications, context.internal_routes)
+    return list({probe.name: probe for probe in probes if probe.service in aliases}.values())
 
 
 def _tcp_ports(snapshot: Snapshot, name: str) -> tuple[int, ...]:
@@ -184,7 +184,7 @@ def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> Obser
         if (service := ClusterDNS(snapshot, profile).service) is not None:
             needs = frozenset({"/".join(service.key)})
     row = rows.get(DNS_ROW) or Row(name=DNS_ROW, backend_summary="not read", shared=True)
-    return ObservedRequest(row, replace(routes.DNS_TARGET, service=DNS_ROW), needs, inside=True)
+    return ObservedRequest(row, replace(routes.DNS_PROBE, service=DNS_ROW), needs, inside=True)
 
 
 def _selectors(estimates: Estimates, requests: list[ObservedRequest]) -> Mapping[str, LabelSelector]:

@@ -28,7 +28,7 @@ from evenkeel.chaos.prove.plan.model import Application, FaultKind, PlannedFault
 from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits
 from evenkeel.kube.rest import Rest
 
-MAX_PROBED_SERVICES = 30  # each has up to two routes, and a probe pod has at most 64 targets
+MAX_PROBED_SERVICES = 30  # each has up to two routes, and a probe pod has at most 64 victims
 OBSERVATION_FACTOR = 2.0  # over the estimate, so that a recovery which refutes it is still seen
 CALLER_HEALTHY_WITHIN_S = 60.0  # for a container that has restarted twice
 NO_ENDPOINTS = {"spec": {"selector": {"evenkeel.dev/away": "true"}}}
@@ -74,7 +74,7 @@ def prepare(
     A block is one injection with its rollback. In its settings, `app` has the workloads that it watches, `on` has what
     it hits, and `edges` has the calls from a caller to a dependency that it disturbs.
 
-    Most faults need one block. `Stage.GONE` needs one for each target. `Stage.AWAY_AT_START` needs one for each Service
+    Most faults need one block. `Stage.GONE` needs one for each victim. `Stage.AWAY_AT_START` needs one for each Service
     that loses its endpoints, around the block that replaces the callers' pods. A fault with a column in the failure
     matrix is rolled back early enough to end within `remaining_s` seconds.
     """
@@ -92,10 +92,10 @@ def prepare(
         experiment = replace(experiment, healthy_within_s=CALLER_HEALTHY_WITHIN_S)
         return [Prepared(experiment, replace(settings, app=(), edges=edges), fault)]
     if planned.kind is Stage.GONE:
-        return [Prepared(experiment, replace(settings, app=(apps[name],)), fault) for name in planned.targets]
+        return [Prepared(experiment, replace(settings, app=(apps[name],)), fault) for name in planned.victims]
     if planned.kind is Stage.RESTARTED:
         awaited = (
-            application.prerequisites[planned.targets[0]].app,
+            application.prerequisites[planned.victims[0]].app,
             *(apps[test.service] for test in planned.tests),
         )
         experiment = replace(experiment, observe_s=(experiment.observe_s[0], experiment.healthy_within_s))
@@ -106,33 +106,33 @@ def prepare(
         patches = [_without_endpoints(application, name, settings) for name in application.called_services(planned)]
         return [*patches, Prepared(restart, replace(settings, app=callers, on=NamedWorkloads(callers)), fault)]
     if planned.scenario is None:  # a crash, a killed process or a DNS failure
-        own = tuple(apps[name] for name in planned.targets)
+        own = tuple(apps[name] for name in planned.victims)
         healthy_within_s = CALLER_HEALTHY_WITHIN_S + OBSERVATION_FACTOR * start_s
         experiment = replace(experiment, observe_s=(0, planned.recovery_s), healthy_within_s=healthy_within_s)
         return [Prepared(experiment, replace(settings, app=own, on=NamedWorkloads(own)), fault)]
 
     # What remains are the faults with a column in the failure matrix.
-    hit = [name for target in planned.targets for name in application.origins(planned, target)]
+    hit = [name for victim in planned.victims for name in application.origins(planned, victim)]
     if needs_own_probes(planned, settings):  # the block sends requests itself, besides those of the run's clients
         # The order decides which services are probed if there are too many.
         names = dict.fromkeys([*hit, *(test.service for test in planned.tests), *apps])
         measured = {name for name in names if apps[name].service and not application.is_unmeasured(name)}
-        probed = [apps[name] for name in names if name in measured or name in planned.targets]
+        probed = [apps[name] for name in names if name in measured or name in planned.victims]
         # A service that fails already would leave all the others without a baseline.
-        failing = [apps.get(name) for name in application.failing if name not in planned.targets]
+        failing = [apps.get(name) for name in application.failing if name not in planned.victims]
         probed = [app for app in probed if app not in failing] or probed
         settings = replace(settings, app=tuple(probed[:MAX_PROBED_SERVICES]))
     else:
-        working = [name for name in hit if name in planned.targets or name not in application.failing]
+        working = [name for name in hit if name in planned.victims or name not in application.failing]
         named = working or [test.service for test in planned.tests]
         settings = replace(settings, app=tuple(apps[name] for name in named))
         experiment = replace(experiment, observe_s=(0, experiment.observe_s[1]))
     if not planned.hits_nodes:
         settings = replace(settings, on=NamedWorkloads(tuple(apps[name] for name in hit)))
     elif planned.kind is Scenario.ZONE:
-        settings = replace(settings, on=NamedZone(planned.targets[0]))
-    elif planned.targets[0]:  # without a name, it is the node of etcd's leader
-        settings = replace(settings, on=NamedNode(planned.targets[0]))
+        settings = replace(settings, on=NamedZone(planned.victims[0]))
+    elif planned.victims[0]:  # without a name, it is the node of etcd's leader
+        settings = replace(settings, on=NamedNode(planned.victims[0]))
     if planned.cuts_power:
         experiment = replace(experiment, observe_s=(experiment.observe_s[0], experiment.observe_s[1] + start_s))
     return [Prepared(_timed(experiment, planned, settings, remaining_s), settings, fault)]

@@ -1,6 +1,6 @@
 """Combines tests into as few faults as possible, such that each result still has one possible cause.
 
-A target is what a fault hits: a service, a node, a zone, or the calls from one
+A victim is what a fault hits: a service, a node, a zone, or the calls from one
 service to another. A silence is the fault that drops such calls.
 """
 
@@ -13,12 +13,12 @@ from itertools import permutations
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import PlannedTest, Stage
-from evenkeel.chaos.prove.plan.model import MAX_TARGETS, Application, FaultKind, PlannedFault, hits_nodes
+from evenkeel.chaos.prove.plan.model import MAX_VICTIMS, Application, FaultKind, PlannedFault, hits_nodes
 from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits
 
-Options = Mapping[PlannedTest, Sequence[str]]  # for each test, the targets of which any one would test it
-TestsByVictim = Mapping[str, Sequence[PlannedTest]]  # for each target, the tests that it tests
-Rule = Callable[[Sequence[str]], bool]  # whether these targets may share a fault
+Options = Mapping[PlannedTest, Sequence[str]]  # for each test, the victims of which any one would test it
+TestsByVictim = Mapping[str, Sequence[PlannedTest]]  # for each victim, the tests that it tests
+Rule = Callable[[Sequence[str]], bool]  # whether these victims may share a fault
 
 
 def group(
@@ -26,58 +26,58 @@ def group(
 ) -> list[PlannedFault]:
     """Return faults of one kind that test every test on one of its `options`.
 
-    A test's options are the targets of which any one would test it. A fault on nodes
-    or a restart of a prerequisite has one target. For other kinds, each target joins the first fault that has room for
-    it and whose targets are independent of it. The tests in `alone` share their fault with no other target.
+    A test's options are the victims of which any one would test it. A fault on nodes
+    or a restart of a prerequisite has one victim. For other kinds, each victim joins the first fault that has room for
+    it and whose victims are independent of it. The tests in `alone` share their fault with no other victim.
     """
     if hits_nodes(kind):
         return _cover(kind, options)
-    by_target = _by_target(options)
+    by_target = _by_victim(options)
     if kind is Stage.RESTARTED:
-        return [PlannedFault(kind, (target,), tuple(tests)) for target, tests in by_target.items()]
+        return [PlannedFault(kind, (victim,), tuple(tests)) for victim, tests in by_target.items()]
     is_on_calls = PROCEDURES[kind].hits is Hits.CALL
     order_and_rule = _of_calls if is_on_calls else _of_services
-    targets, independent = order_and_rule(application, kind, by_target)
-    max_size = MAX_TARGETS if PROCEDURES[kind].is_held else application.max_starts
+    victims, independent = order_and_rule(application, kind, by_target)
+    max_size = MAX_VICTIMS if PROCEDURES[kind].is_held else application.max_starts
 
     def may_share(shared: Sequence[str]) -> bool:
-        tests = [test for target in shared for test in by_target[target]]
+        tests = [test for victim in shared for test in by_target[victim]]
         size = len(tests if kind is Stage.AWAY_AT_START else shared)  # that stage starts a pod of each caller
         return size <= max_size and not any(test in alone for test in tests) and independent(shared)
 
     groups: list[list[str]] = []
-    for target in targets:
-        if (fitting := next((members for members in groups if may_share([*members, target])), None)) is None:
-            groups.append([target])
+    for victim in victims:
+        if (fitting := next((members for members in groups if may_share([*members, victim])), None)) is None:
+            groups.append([victim])
         else:
-            fitting.append(target)
+            fitting.append(victim)
     return [
-        PlannedFault(kind, tuple(members), tuple(test for target in members for test in by_target[target]))
+        PlannedFault(kind, tuple(members), tuple(test for victim in members for test in by_target[victim]))
         for members in map(sorted, groups)
     ]
 
 
-def _by_target(options: Options) -> dict[str, list[PlannedTest]]:
+def _by_victim(options: Options) -> dict[str, list[PlannedTest]]:
     tests = defaultdict(list)
-    for test, targets in options.items():
-        for target in targets:
-            tests[target].append(test)
+    for test, victims in options.items():
+        for victim in victims:
+            tests[victim].append(test)
     return tests
 
 
 def _cover(kind: FaultKind, options: Options) -> list[PlannedFault]:
     """Return few faults on nodes or zones that together test all tests, by a greedy set cover.
 
-    A target that is the only option of some test is chosen first, because it may make other targets unnecessary.
+    A victim that is the only option of some test is chosen first, because it may make other victims unnecessary.
     """
     remaining = dict(options)
     faults = []
     while remaining:
-        by_target = _by_target(remaining)
-        unavoidable = {targets[0] for targets in remaining.values() if len(targets) == 1}
-        target = max(sorted(unavoidable or by_target), key=lambda name: len(by_target[name]))
-        faults.append(PlannedFault(kind, (target,), tuple(by_target[target])))
-        for test in by_target[target]:
+        by_target = _by_victim(remaining)
+        unavoidable = {victims[0] for victims in remaining.values() if len(victims) == 1}
+        victim = max(sorted(unavoidable or by_target), key=lambda name: len(by_target[name]))
+        faults.append(PlannedFault(kind, (victim,), tuple(by_target[victim])))
+        for test in by_target[victim]:
             del remaining[test]
     return faults
 
@@ -90,31 +90,31 @@ def _of_services(application: Application, kind: FaultKind, by_target: TestsByVi
     """
     needs = cache(partial(application.needs, with_soft=True))
 
-    def hit(target: str) -> set[str]:
-        """Return the target and, in `AWAY_AT_START`, the callers whose pods the fault replaces."""
-        return {target, *(test.service for test in by_target[target] if kind is Stage.AWAY_AT_START)}
+    def hit(victim: str) -> set[str]:
+        """Return the victim and, in `AWAY_AT_START`, the callers whose pods the fault replaces."""
+        return {victim, *(test.service for test in by_target[victim] if kind is Stage.AWAY_AT_START)}
 
-    def independent(targets: Sequence[str]) -> bool:
-        services = [application.services[target] for target in targets]
+    def independent(victims: Sequence[str]) -> bool:
+        services = [application.services[victim] for victim in victims]
         workloads = [workload for service in services for workload in service.row.workloads]
         if kind is Scenario.ROLLOUT and len({service.kind for service in services}) > 1:
             return False  # each kind needs other permissions
-        if PROCEDURES[kind].restarts_container and _share_journey(application, targets):
+        if PROCEDURES[kind].restarts_container and _share_journey(application, victims):
             return False  # a kill can break the journey for good, and then no repetition can find the culprit
         if len(set(workloads)) < len(workloads):
             return False  # two of the services have the same workload
         return all(
-            hit(other).isdisjoint(needs(name)) for target, other in permutations(targets, 2) for name in hit(target)
+            hit(other).isdisjoint(needs(name)) for victim, other in permutations(victims, 2) for name in hit(victim)
         )
 
     # The services with the fewest dependencies come first.
     return sorted(by_target, key=lambda name: (len(needs(name)), name)), independent
 
 
-def _share_journey(application: Application, targets: Sequence[str]) -> bool:
+def _share_journey(application: Application, victims: Sequence[str]) -> bool:
     """Return whether any journey may need more than one of these services."""
     journeys = application.clients.journeys if application.clients else ()
-    return any(sum(application.may_need(entries, [target]) for target in targets) > 1 for entries in journeys)
+    return any(sum(application.may_need(entries, [victim]) for victim in victims) > 1 for entries in journeys)
 
 
 def _of_calls(application: Application, kind: FaultKind, by_target: TestsByVictim) -> tuple[list[str], Rule]:
@@ -123,14 +123,14 @@ def _of_calls(application: Application, kind: FaultKind, by_target: TestsByVicti
     Calls may share a fault if none of their callers can reach another of the callers. In a silence, a path through one
     of the blocked calls does not count.
     """
-    calls = {target: application.call(tests[0]) for target, tests in by_target.items()}
+    calls = {victim: application.call(tests[0]) for victim, tests in by_target.items()}
 
-    def independent(targets: Sequence[str]) -> bool:
-        shared = [calls[target] for target in targets]
+    def independent(victims: Sequence[str]) -> bool:
+        shared = [calls[victim] for victim in victims]
         blocked = shared if kind is Stage.SILENT else []
         reachable = {call: application.needs(call.caller, blocked=blocked, with_soft=True) for call in shared}
         return not any(other.caller in reachable[call] for call, other in permutations(shared, 2))
 
     # The calls to a service that is itself one of the callers come first.
     callers = {call.caller for call in calls.values()}
-    return sorted(calls, key=lambda target: (calls[target].dependency not in callers, target)), independent
+    return sorted(calls, key=lambda victim: (calls[victim].dependency not in callers, victim)), independent

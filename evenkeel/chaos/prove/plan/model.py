@@ -1,6 +1,6 @@
 """What the planner knows about an application, and the plan that it makes.
 
-A target is what a fault hits: a service, a node, a
+A victim is what a fault hits: a service, a node, a
 zone, or the calls `caller=dependency`. A `Scenario` is a kind of fault with a column in the failure matrix, and a
 `Stage` is any other kind. A journey is a function of the user that acts as a client.
 """
@@ -27,7 +27,7 @@ else:
     FaultKind = str  # msgspec can't decode a union of two enums, so `PlannedFault` converts it
 KUBERNETES_API = "default/kubernetes"
 WORKLOAD_KINDS = tuple(dict.fromkeys([*FAULT_KINDS, *workloads.TEMPLATE_KINDS]))
-MAX_TARGETS = 10
+MAX_VICTIMS = 10
 """The most workloads or calls that share a fault, which bounds its blast radius."""
 _OF_DEPENDENCY = (Stage.GONE, Stage.RESTARTED)  # any other fault on a dependency acts on the pods of the caller
 
@@ -189,7 +189,7 @@ class Application:
     control_planes: frozenset[str] = frozenset()
     detection_s: float = 0.0  # until a failed node is marked unreachable
     owns_cluster: bool = False  # the run has created the cluster for it
-    max_starts: int = MAX_TARGETS  # the most workloads that may start pods at once
+    max_starts: int = MAX_VICTIMS  # the most workloads that may start pods at once
     failing: frozenset[str] = frozenset()  # the services whose requests fail without a fault
     unavailable: Mapping[FaultKind, str] = field(default_factory=dict)  # why this cluster or account has no such fault
     clients: Clients | None = None  # None: they are assumed to measure everything
@@ -330,40 +330,40 @@ class Application:
     def nodes_of(self, fault: PlannedFault) -> set[str]:
         """Return the nodes that a fault may disrupt.
 
-        A fault on nodes with an empty target hits the node of etcd's leader, which may be any control-plane node.
+        A fault on nodes with an empty victim hits the node of etcd's leader, which may be any control-plane node.
         """
         if fault.kind is Scenario.ZONE:
-            return {node for node, zone in self.zones.items() if zone in fault.targets}
-        return (set(filter(None, fault.targets)) or set(self.control_planes)) if fault.hits_nodes else set()
+            return {node for node, zone in self.zones.items() if zone in fault.victims}
+        return (set(filter(None, fault.victims)) or set(self.control_planes)) if fault.hits_nodes else set()
 
-    def origins(self, fault: PlannedFault, target: str) -> list[str]:
-        """Return the services that one target of a fault disturbs directly.
+    def origins(self, fault: PlannedFault, victim: str) -> list[str]:
+        """Return the services that one victim of a fault disturbs directly.
 
         For a call, that is the caller. For a prerequisite, it is all of its callers. For a node or zone, it is the
         testable services that have a Ready pod there.
         """
         if fault.kind is Stage.RESTARTED:
-            return sorted({call.caller for call in self.calls if call.dependency in self.prerequisites[target].aliases})
+            return sorted({call.caller for call in self.calls if call.dependency in self.prerequisites[victim].aliases})
         if not fault.hits_nodes:
-            return [target.partition("=")[0]]
-        nodes = self.nodes_of(fault) if target else set()
+            return [victim.partition("=")[0]]
+        nodes = self.nodes_of(fault) if victim else set()
         testable = {name: service for name, service in self.services.items() if not service.unsupported_reason}
         return [name for name, service in testable.items() if not nodes.isdisjoint(service.nodes)]
 
-    def affected(self, fault: PlannedFault, target: str | None = None) -> set[str]:
-        """Return the services that a fault, or one of its targets, may disturb as far as the calls are known.
+    def affected(self, fault: PlannedFault, victim: str | None = None) -> set[str]:
+        """Return the services that a fault, or one of its victims, may disturb as far as the calls are known.
 
         These are the services that it hits directly, those that share a workload with them, and all of their callers.
         """
-        targets = fault.targets if target is None else [target]
-        origins = {origin for hit_target in targets for origin in self.origins(fault, hit_target)}
+        victims = fault.victims if victim is None else [victim]
+        origins = {origin for hit_victim in victims for origin in self.origins(fault, hit_victim)}
         hit = {workload for origin in origins for workload in self.services[origin].row.workloads}
         origins |= {name for name, service in self.services.items() if hit.intersection(service.row.workloads)}
         return {caller for origin in origins for caller in self.callers_of(origin)}
 
     def suspects(self, fault: PlannedFault, service: str) -> frozenset[str]:
-        """Return the fault's targets that may disturb requests to `service`, or all targets if `service` is empty."""
-        return frozenset(target for target in fault.targets if not service or service in self.affected(fault, target))
+        """Return the fault's victims that may disturb requests to `service`, or all victims if `service` is empty."""
+        return frozenset(victim for victim in fault.victims if not service or service in self.affected(fault, victim))
 
     def called_services(self, fault: PlannedFault) -> list[str]:
         """Return the NAMESPACE/NAME of the Services through which the fault's tests call their dependencies."""
@@ -373,19 +373,19 @@ class Application:
 class Aim(NamedTuple):
     """One thing that a fault hits.
 
-    `target` is the name of a node, a zone or a service, or `caller=dependency`. It is empty for the control-plane node
+    `victim` is the name of a node, a zone or a service, or `caller=dependency`. It is empty for the control-plane node
     of etcd's leader.
     """
 
     kind: FaultKind
-    target: str
-    part: str = ""  # which workload is hit, if the target leaves that open
+    victim: str
+    part: str = ""  # which workload is hit, if the victim leaves that open
 
     @classmethod
-    def of(cls, test: PlannedTest, target: str) -> Aim:
-        """Return what a fault on `target` hits in order to test `test`."""
-        caller = test.service if test.kind is Stage.AWAY_AT_START else ""  # its target is the dependency
-        return cls(test.kind, target, test.workload or caller)
+    def of(cls, test: PlannedTest, victim: str) -> Aim:
+        """Return what a fault on `victim` hits in order to test `test`."""
+        caller = test.service if test.kind is Stage.AWAY_AT_START else ""  # its victim is the dependency
+        return cls(test.kind, victim, test.workload or caller)
 
 
 def hits_nodes(kind: FaultKind) -> bool:
@@ -393,8 +393,8 @@ def hits_nodes(kind: FaultKind) -> bool:
     return isinstance(kind, Scenario) and not kind.traits.hits_one_workload
 
 
-def own_target(test: PlannedTest) -> str:
-    """Return the target that tests a test: `caller=dependency` or a service. The test must not be about nodes."""
+def own_victim(test: PlannedTest) -> str:
+    """Return the victim that tests a test: `caller=dependency` or a service. The test must not be about nodes."""
     if PROCEDURES[test.kind].hits is Hits.CALL:
         return f"{test.service}={test.dependency}"
     return test.dependency or test.service
@@ -402,10 +402,10 @@ def own_target(test: PlannedTest) -> str:
 
 @dataclass(frozen=True)
 class PlannedFault:
-    """One fault with its targets, as in `Aim`, and the tests that it tests."""
+    """One fault with its victims, as in `Aim`, and the tests that it tests."""
 
     kind: FaultKind
-    targets: tuple[str, ...]
+    victims: tuple[str, ...]
     tests: tuple[PlannedTest, ...]
     outage_s: float = 0.0  # the longest estimated outage; infinite if one does not end by itself
     recovery_s: float = 0.0  # the estimated time for which it stays in place
@@ -423,7 +423,7 @@ class PlannedFault:
     @property
     def aims(self) -> list[Aim]:
         """All that the fault hits."""
-        return list(dict.fromkeys(Aim.of(test, self.target_of(test)) for test in self.tests))
+        return list(dict.fromkeys(Aim.of(test, self.victim_of(test)) for test in self.tests))
 
     @property
     def workload(self) -> str:
@@ -445,22 +445,22 @@ class PlannedFault:
         """Whether nodes fail in it without a warning."""
         return self.hits_nodes and self.kind is not Scenario.DRAIN
 
-    def target_of(self, test: PlannedTest) -> str:
-        """Return the target that tests a test."""
-        return self.targets[0] if self.hits_nodes else own_target(test)
+    def victim_of(self, test: PlannedTest) -> str:
+        """Return the victim that tests a test."""
+        return self.victims[0] if self.hits_nodes else own_victim(test)
 
-    def tests_of(self, target: str) -> tuple[PlannedTest, ...]:
-        """Return the tests that one of the targets tests."""
-        return tuple(test for test in self.tests if self.target_of(test) == target)
+    def tests_of(self, victim: str) -> tuple[PlannedTest, ...]:
+        """Return the tests that one of the victims tests."""
+        return tuple(test for test in self.tests if self.victim_of(test) == victim)
 
-    def test_for(self, target: str, service: str) -> PlannedTest:
-        """Return the test whose fault would repeat what `target` did to `service`.
+    def test_for(self, victim: str, service: str) -> PlannedTest:
+        """Return the test whose fault would repeat what `victim` did to `service`.
 
-        Among the tests of the target, one that is about `service` is preferred.
+        Among the tests of the victim, one that is about `service` is preferred.
         """
         if self.hits_nodes:
             return PlannedTest(service, self.scenario)
-        return min(self.tests_of(target), key=lambda test: test.service != service)
+        return min(self.tests_of(victim), key=lambda test: test.service != service)
 
 
 @dataclass(frozen=True)

@@ -1,4 +1,4 @@
-"""Makes the plan: choose the targets, share faults, put the most urgent first, and keep what fits into the time."""
+"""Makes the plan: choose the victims, share faults, put the most urgent first, and keep what fits into the time."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, PlannedTest, Stage, Tested, Untested
 from evenkeel.chaos.prove.plan import durations, grouping, measurable
 from evenkeel.chaos.prove.plan.model import Aim, Application, FaultKind, Plan, PlannedFault
-from evenkeel.chaos.prove.plan.targets import UnsupportedError, targets_for
 from evenkeel.chaos.prove.plan.urgency import urgency
+from evenkeel.chaos.prove.plan.victims import UnsupportedError, victims_for
 
 NO_TIME_REASON = "the fault would not end within --time"
 NO_DEFAULT_TIME_REASON = "the fault would not end within the default time; set --time to allow more, or to accept this"
@@ -90,10 +90,10 @@ def _may_stay_untested(application: Application, test: PlannedTest) -> bool:
 def _options(
     application: Application, tests: Iterable[PlannedTest], constraints: Constraints
 ) -> tuple[_Options, list[Untested]]:
-    """Return the permitted targets of each test, grouped by what may share a fault, and those that have none.
+    """Return the permitted victims of each test, grouped by what may share a fault, and those that have none.
 
     A test stays untested if no fault can test it, the cluster does not
-    offer the fault, no client would measure it, or the fault was refused on every one of its targets.
+    offer the fault, no client would measure it, or the fault was refused on every one of its victims.
     """
     options: _Options = defaultdict(dict)
     untested = []
@@ -104,7 +104,7 @@ def _options(
             untested.append(Untested(test, Omission.NOT_APPLICABLE, constraints.unavailable[Scenario.NODE]))
             continue
         try:
-            targets = targets_for(application.about(test.workload) if test.workload else application, test)
+            victims = victims_for(application.about(test.workload) if test.workload else application, test)
         except UnsupportedError as error:
             omission = Omission.REFUSED if _awaits_repair(application, test.service) else Omission.UNSUPPORTED
             untested.append(Untested(test, omission, str(error)))
@@ -113,10 +113,10 @@ def _options(
             untested.append(Untested(test, Omission.NOT_APPLICABLE, reason))
         elif application.clients and (omitted := measurable.unmeasurable(application, application.clients, test)):
             untested.append(omitted)
-        elif permitted := [target for target in targets if Aim.of(test, target) not in refused]:
+        elif permitted := [victim for victim in victims if Aim.of(test, victim) not in refused]:
             options[test.kind, test.workload][test] = permitted
         else:
-            untested.append(Untested(test, *refused[Aim.of(test, targets[0])]))
+            untested.append(Untested(test, *refused[Aim.of(test, victims[0])]))
     # A refusal makes the run incomplete, which it must not do for a service that the policy allows to stay untested.
     return options, [
         Untested(omitted.test, Omission.UNSUPPORTED, omitted.reason)

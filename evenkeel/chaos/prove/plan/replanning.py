@@ -1,6 +1,6 @@
 """Keeps the plan in step with the cluster: estimates again after each fault, and avoids what would be refused.
 
-An `Aim` is one target of a fault together with the kind of the fault. A dry run
+An `Aim` is one victim of a fault together with the kind of the fault. A dry run
 makes a fault's safety checks without injecting it.
 """
 
@@ -63,7 +63,7 @@ class Replanner:
         """Return a plan for `tests`, in which the faults of the tests in `first` come first. This only reads.
 
         The first `checked` faults, or all faults if it is None, get a dry run. If a dry run is refused, the plan is
-        made again without the refused targets.
+        made again without the refused victims.
 
         Raises:
             ClusterError: The cluster can't be read.
@@ -119,7 +119,7 @@ class Replanner:
             hit = (
                 {NODES}
                 if fault.hits_nodes
-                else {name for target in fault.targets for name in application.origins(fault, target)}
+                else {name for victim in fault.victims for name in application.origins(fault, victim)}
             )
             dry_run = experiments.dry_run(application, fault, self._settings, may_wait=self._unhealthy.isdisjoint(hit))
             if dry_run.is_unhealthy:
@@ -137,8 +137,8 @@ class Replanner:
         """
         are_all_accepted_alone = True
         for aim in fault.aims:
-            tests = tuple(test for test in fault.tests_of(aim.target) if Aim.of(test, aim.target) == aim)
-            dry_run = self.dry_run(application, dataclasses.replace(fault, targets=(aim.target,), tests=tests))
+            tests = tuple(test for test in fault.tests_of(aim.victim) if Aim.of(test, aim.victim) == aim)
+            dry_run = self.dry_run(application, dataclasses.replace(fault, victims=(aim.victim,), tests=tests))
             are_all_accepted_alone &= not dry_run.refusals
             if dry_run.lacks_rights:
                 self._refused[aim] = Omission.NOT_APPLICABLE, self._rights_advice

@@ -15,7 +15,7 @@ NODE = "a node"  # as the dependency of a weakness, if the node ran several serv
 
 
 class Hits(Enum):
-    """What the target of a fault is, from the point of view of the service under test."""
+    """What the victim of a fault is, from the point of view of the service under test."""
 
     ITSELF = auto()
     CALL = auto()
@@ -48,11 +48,11 @@ class Procedure:
     steps: Sequence[ScenarioStep]
     invariants: Collection[Invariant]
     variant: str = ""
-    replaces_pods: bool = False  # so replacing the target's pods once more is no cure
+    replaces_pods: bool = False  # so replacing the victim's pods once more is no cure
     restarts_container: bool = False  # the kubelet's back-off grows with each restart, so the outage fills no cell
     is_planned: bool = False  # it is routine maintenance, in which a replicated service may fail no request
-    is_about_callers: bool = False  # each test's caller is judged, and not the target itself
-    takes_away: str = ""  # what the target has to do without, if that is no service
+    is_about_callers: bool = False  # each test's caller is judged, and not the victim itself
+    takes_away: str = ""  # what the victim has to do without, if that is no service
     hold_s: float = 0.0  # 0: until each liveness and readiness probe of the callers can have failed
 
     @property

@@ -12,7 +12,7 @@ from evenkeel.chaos.context.application import DAEMON_SET, POD
 from evenkeel.chaos.context.container_starts import failure_time_s
 from evenkeel.chaos.prove.plan.model import (
     KUBERNETES_API,
-    MAX_TARGETS,
+    MAX_VICTIMS,
     WORKLOAD_KINDS,
     Application,
     Member,
@@ -55,7 +55,7 @@ def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], *namespace
         quantity((node.node.status.allocatable or {}).get("cpu", 1)) for node in nodes if not node.node.control_plane
     ]
     return Application(
-        max_starts=max(1, min(MAX_TARGETS, round(STARTS_PER_CPU * min(cpus, default=1)))),
+        max_starts=max(1, min(MAX_VICTIMS, round(STARTS_PER_CPU * min(cpus, default=1)))),
         services={
             row.name: _service(row, backends[row.name]) if row.name in backends else Service(row=row, replicas=0)
             for row in rows  # a Service that selects nothing has a row, but no backend
@@ -214,8 +214,8 @@ def _by_call(names: Mapping[str, str], edges: Iterable[Edge]) -> Iterator[tuple[
     to the proxy in front of it, and is no call.
     """
     for edge in edges:
-        kind, _, target = edge.target.rpartition(" ")
-        caller, dependency = names.get(edge.source), names.get(edge.target, target)
+        kind, _, probe_name = edge.target.rpartition(" ")
+        caller, dependency = names.get(edge.source), names.get(edge.target, probe_name)
         is_known = kind in ("Service", "") or edge.target in names
         if caller and caller != dependency and is_known and not edge.external_only:
             yield (caller, dependency), edge

@@ -84,7 +84,7 @@ class _Performance:
     measured: MeasuredBlock | None  # the outermost, if it needs probes beside those of the plan
     stack: ExitStack = field(default_factory=ExitStack)
     bursts: dict[str, Burst] = field(default_factory=dict)  # by journey
-    unused: list[str] = field(default_factory=list)  # the targets whose calls were never made
+    unused: list[str] = field(default_factory=list)  # the victims whose calls were never made
     in_place: float = inf  # when the injection had ended
     held: float = inf  # when the last step had ended
 
@@ -449,14 +449,14 @@ class Executor:
             return
         affected = set(application.services) if fault.hits_nodes else application.affected(fault)
         for requests in self.traffic.requests():
-            calls = until_timeout(requests.history.calls, requests.target)
+            calls = until_timeout(requests.history.calls, requests.probe)
             if requests.journey and application.may_need(requests.entries, affected):
-                limit_s = max(limits.journey_limit_s(application, fault, target) for target in fault.targets)
+                limit_s = max(limits.journey_limit_s(application, fault, victim) for victim in fault.victims)
                 yield LimitedCalls(requests.name, calls, limit_s)
-            elif requests.target is not None and requests.is_stateless and requests.service in affected:
+            elif requests.probe is not None and requests.is_stateless and requests.service in affected:
                 aliases = application.services[requests.service].aliases
                 cell_limit_s = application.limit_s(requests.service, fault.kind)
-                yield LimitedCalls(requests.name, calls, cell_limit_s, aliases, requests.target.interval_s)
+                yield LimitedCalls(requests.name, calls, cell_limit_s, aliases, requests.probe.interval_s)
 
     def _outage_over(self, times: FaultTimes, limit_s: float) -> str:
         """Describe a reason to stop the fault: an outage longer than `limit_s`, or a journey that is not measured.
@@ -534,11 +534,11 @@ def _hold(block: Block, until: float) -> None:
 
 
 def _unused(block: Block, fault: PlannedFault, pods: Sequence[pod_lives.PodLife]) -> list[str]:
-    """Return the targets for which the fault's filter has hit no packet. The list is empty if that can't be read."""
+    """Return the victims for which the fault's filter has hit no packet. The list is empty if that can't be read."""
     with suppress(ClusterError):
         if fault.kind is Stage.DNS:
             dropped = dns_failure.dropped_responses(block.run.context, block.run.victim)
-            return sorted(set(fault.targets).difference(*(pod.services for pod in pods if dropped.get(pod.uid))))
+            return sorted(set(fault.victims).difference(*(pod.services for pod in pods if dropped.get(pod.uid))))
         states = edge_filters.read_states(block.run.context, block.run.victim)
-        return [target for number, target in enumerate(fault.targets) if not edge_filters.hit_packets(states, number)]
+        return [victim for number, victim in enumerate(fault.victims) if not edge_filters.hit_packets(states, number)]
     return []

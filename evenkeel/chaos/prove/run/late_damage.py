@@ -1,7 +1,7 @@
 """Notices a service that breaks only some time after a fault, while the run has gone on to other services.
 
 A `trial` is the record of one fault, and a sighting is a weakness that is not yet
-confirmed. A bystander is a service that failed during a fault although it is not known to need the fault's target.
+confirmed. A bystander is a service that failed during a fault although it is not known to need the fault's victim.
 """
 
 from __future__ import annotations
@@ -45,9 +45,9 @@ class LateDamage:
         self._is_overloaded = bool(control_group.overload(trial, application))
         suspects = (sighting.weakness.service for sighting in control_group.bystanders(trial, application))
         self._bystanders = {caller for name in suspects for caller in application.callers_of(name)}
-        for target in trial.fault.targets:
-            for service in application.affected(trial.fault, target):
-                test = trial.fault.test_for(target, service)
+        for victim in trial.fault.victims:
+            for service in application.affected(trial.fault, victim):
+                test = trial.fault.test_for(victim, service)
                 self._latest[service] = _Disturbance(test, experiment, trial.healthy)
 
     def sightings(self, application: Application) -> Iterator[Sighting]:

@@ -235,7 +235,7 @@ class PlanRun:
         """
         self._repairer.was_interrupted = was_interrupted
         rollouts = (fault for fault in self.plan.faults if fault.kind is Scenario.ROLLOUT)
-        self._repairer.rolled_out = {target for fault in rollouts for target in fault.targets}
+        self._repairer.rolled_out = {victim for fault in rollouts for victim in fault.victims}
         unhealthy: list[str] = []
         has_watched = False
         while not was_interrupted():
@@ -459,7 +459,7 @@ class PlanRun:
         def shown_now(weaknesses: Iterable[Weakness]) -> str:
             shown = (weakness for weakness in weaknesses if len(results) - 1 in weakness.experiments)
             own = (weakness for weakness in shown if not self.findings.weaknesses.is_explained(weakness, by=confirmed))
-            return ", ".join(dict.fromkeys(map(name, own)))  # a shared fault has a suspicion for each target
+            return ", ".join(dict.fromkeys(map(name, own)))  # a shared fault has a suspicion for each victim
 
         suspected = (
             sighting.weakness for sightings in self.findings.weaknesses.suspected.values() for sighting in sightings
@@ -479,8 +479,8 @@ class PlanRun:
         omitted = [self.findings.unmeasured[test] for test in fault.tests if test in self.findings.unmeasured]
         if omitted:
             return f"not tested: {omitted[0].test}: {omitted[0].reason}"
-        own = (target for target in results[-1].targets if target.kind in ("app", CALLER_KIND, TRAFFIC_KIND))
-        outage_s = max((target.affected_s for target in own), default=0.0)
+        own = (request for request in results[-1].targets if request.kind in ("app", CALLER_KIND, TRAFFIC_KIND))
+        outage_s = max((request.affected_s for request in own), default=0.0)
         return f"no weakness, but requests failed for {outage_s:.1f} s" if outage_s else PASS
 
     def _complete(self, application: Application, sighting: Sighting) -> Weakness:

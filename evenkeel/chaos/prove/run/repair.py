@@ -212,7 +212,7 @@ class Repairer:
         return work, resumed
 
     def _correct(self, application: Application, trial: Trial, losing: set[str], until: float) -> dict[str, str]:
-        """Restart callers of the fault's targets, to see whether the failed checks of the `losing` journeys then pass.
+        """Restart callers of the fault's victims, to see whether the failed checks of the `losing` journeys then pass.
 
         `losing` names the journeys whose accepted work seems to be lost. If their checks pass after a restart, the work
         was not lost, and the caller only had stale state such as a cache. Return, for each such journey, the caller
@@ -220,7 +220,7 @@ class Repairer:
         dependencies.
         """
         corrected: dict[str, str] = {}
-        hit = {name for target in trial.fault.targets for name in application.origins(trial.fault, target)}
+        hit = {name for victim in trial.fault.victims for name in application.origins(trial.fault, victim)}
         callers = sorted(_curable(application, trial.fault) - hit)
         for name in self._candidates(callers, {*trial.restarted, *application.failing}):
             hit_dependencies = frozenset(hit & application.needs(name, with_soft=True))
@@ -340,12 +340,12 @@ def _possible_cures(
 def _curable(application: Application, fault: PlannedFault) -> set[str]:
     """Return the services that a restart may cure after this fault.
 
-    These are the affected services that call another service, and the targets of a fault on the service itself. A
-    target whose pods the fault has already replaced is left out.
+    These are the affected services that call another service, and the victims of a fault on the service itself. A
+    victim whose pods the fault has already replaced is left out.
     """
-    replaced = fault.targets if fault.procedure.replaces_pods else ()
-    targets = fault.targets if fault.procedure.hits is Hits.ITSELF else ()
-    return (application.affected(fault) & _callers(application)).union(targets).difference(replaced)
+    replaced = fault.victims if fault.procedure.replaces_pods else ()
+    victims = fault.victims if fault.procedure.hits is Hits.ITSELF else ()
+    return (application.affected(fault) & _callers(application)).union(victims).difference(replaced)
 
 
 def _callers(application: Application) -> set[str]:

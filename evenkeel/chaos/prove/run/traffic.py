@@ -43,7 +43,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import by_name
 from evenkeel.chaos.history.follower import Follower
 from evenkeel.chaos.history.pod_lives import PodLife, PodLives
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.prove.judge.trial import Requests
 from evenkeel.chaos.prove.plan.model import Application, Clients
 from evenkeel.kube.objects.networking import Service
@@ -53,7 +53,7 @@ POLL_S = 0.5
 SAMPLE_TIMEOUT_S = 30.0
 NEW_CALLS = 2
 RECHECK_PATIENCE_S = 8.0
-DNS = replace(routes.DNS_TARGET, name="cluster DNS", interval_s=service_requests.HEALTH_INTERVAL_S)
+DNS = replace(routes.DNS_PROBE, name="cluster DNS", interval_s=service_requests.HEALTH_INTERVAL_S)
 
 
 class PlanTraffic:
@@ -71,7 +71,7 @@ class PlanTraffic:
         self.context = ExperimentContext(cluster, Rest.for_cluster(cluster), probed)
         self.ignored: set[str] = set()  # the services that somebody else has broken during the run
         self.given_up: set[str] = set()  # the journeys that stay broken, so that nobody waits for them
-        self.targets: Sequence[Target] = ()
+        self.probes: Sequence[Probe] = ()
         self.clients = self._expected_clients(application)
         self.responses: dict[str, ServiceResult] = {}  # by service, before any fault
         self._journeys = [Journey(reference, backoff=Backoff()) for reference in self._profile.journeys]
@@ -130,15 +130,15 @@ class PlanTraffic:
         warm_at = clock.now() + WARM_UP_S
         choice = service_requests.requests_for(self.context, self._profile)
         # A probe of an additional port (`further_port`) may go to a Service that is not under test, and is dropped.
-        own = [target for target in choice.targets if not target.further_port or target.service in self._rows]
-        self.targets = service_requests.as_real_clients(own)
+        own = [probe for probe in choice.probes if not probe.further_port or probe.service in self._rows]
+        self.probes = service_requests.as_real_clients(own)
         self.keep_sending()
         sent = default_requests.first_responses(self._probes, max(HANG_S + 2, warm_at - clock.now()))
         self._note_responses([*choice.rejected, *sent])
         self._warn_if_blocked([*choice.rejected, *sent])
         # Keep only the probes that have succeeded. The failures of any other would look like damage from the first
         # fault.
-        self.targets = [request.target for request in sent if request.has_succeeded]
+        self.probes = [request.probe for request in sent if request.has_succeeded]
 
     def _entry_ports(self) -> dict[int, str]:
         """Return the service behind each port by which this machine can reach one: an address, or a node port."""
@@ -177,8 +177,8 @@ class PlanTraffic:
         allowed = service_requests.allowed_routes(self._profile)
         measured, failed_probes = set(), {}
         for name, service in self._services.items():
-            own = [request for request in sent if self._rows.get(request.target.service) == name]
-            if failed := [request for request in own if request.target.from_profile and not request.has_succeeded]:
+            own = [request for request in sent if self._rows.get(request.probe.service) == name]
+            if failed := [request for request in own if request.probe.from_profile and not request.has_succeeded]:
                 failed_probes[name] = served.describe(failed)
             elif self._settings.app_url or served.can_measure(own, accepted=name in self.clients.accepted):
                 measured.add(name)
@@ -195,8 +195,8 @@ class PlanTraffic:
 
     def _warn_if_blocked(self, sent: Sequence[Sent]) -> None:
         """Report the services that never responded to a probe pod, with advice about NetworkPolicies."""
-        silent = [request.target for request in sent if not (request.has_response or request.target.outside)]
-        names = sorted({self._rows.get(target.service, target.service) for target in silent} - self.clients.measured)
+        silent = [request.probe for request in sent if not (request.has_response or request.probe.outside)]
+        names = sorted({self._rows.get(probe.service, probe.service) for probe in silent} - self.clients.measured)
         if not names:
             return
         candidates = placements.candidates(self.context, ())
@@ -228,13 +228,13 @@ class PlanTraffic:
         If no other node can run a probe pod, only the probes from outside the cluster are sent.
         """
         relay.avoid(self.context.cluster, avoided)
-        targets = [*self.targets, *([DNS] if routes.DNS in service_requests.allowed_routes(self._profile) else [])]
-        if len(self._probes.requests()) == len(targets) and not self._probes.needs_restart(avoided):
+        requests = [*self.probes, *([DNS] if routes.DNS in service_requests.allowed_routes(self._profile) else [])]
+        if len(self._probes.requests()) == len(requests) and not self._probes.needs_restart(avoided):
             return
         self._probes.stop()
         if not placements.candidates(self.context, avoided):
-            targets = [target for target in targets if target.outside]
-        self._probes = probes.patient(self.context, targets, avoided)
+            requests = [probe for probe in requests if probe.outside]
+        self._probes = probes.patient(self.context, requests, avoided)
         self._probes.start()
 
     @contextmanager
@@ -243,7 +243,7 @@ class PlanTraffic:
 
         The additional requests only add load. Their results are not read.
         """
-        real = [target for target in self.targets if target.is_real and self._rows[target.service] in services]
+        real = [probe for probe in self.probes if probe.is_real and self._rows[probe.service] in services]
         with running(probes.patient(self.context, real)):
             yield
 
@@ -265,7 +265,7 @@ class PlanTraffic:
             for requests in self.requests()
             if not all(call.ok for call in requests.started_between(started, inf))
         ]
-        has_probe_failed = any(requests.service and requests.target in self.targets for requests in failed)
+        has_probe_failed = any(requests.service and requests.probe in self.probes for requests in failed)
         for journey in candidates:
             work = journey.settle(clock.now(), since=started)
             has_journey_failed = errors[journey.name] or journey.name in {requests.name for requests in failed}
@@ -294,10 +294,10 @@ class PlanTraffic:
         """Return every client with its calls so far: the probes, the journeys and the locustfile's requests."""
         found = [
             Requests(
-                series.target.name,
+                series.probe.name,
                 series.history,
-                self._rows.get(series.target.service, ""),
-                series.target,
+                self._rows.get(series.probe.service, ""),
+                series.probe,
                 throttled=[sample.scheduled for sample in series.throttled],
             )
             for series in self._probes.requests()

@@ -18,7 +18,7 @@ from evenkeel.base.ports import free_port
 from evenkeel.chaos.clients.outages import compute_outage, find_stalls
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.inside import build
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from tests.chaos.fake_kubelet import ARCHITECTURE, FakeDns
 
@@ -78,20 +78,20 @@ def names(tmp_path: Path) -> Iterator[FakeDns]:
         yield running
 
 
-def http(port: int, host: str = "127.0.0.1", text: str = "") -> Target:
-    return Target(name="web", url=f"http://{host}:{port}/", expect=text)
+def http(port: int, host: str = "127.0.0.1", text: str = "") -> Probe:
+    return Probe(name="web", url=f"http://{host}:{port}/", expect=text)
 
 
 def run(
-    target: Target, resolver: Path, while_running: Callable[[int], None] = lambda pid: None, duration_s: int = 1
+    probe: Probe, resolver: Path, while_running: Callable[[int], None] = lambda pid: None, duration_s: int = 1
 ) -> tuple[str, list[Sample]]:
     """Probe one target, and return the log and the samples."""
     requests = resolver.with_name("requests")
-    requests.write_bytes(inside.request_entry(replace(target, interval_s=inside.INTERVAL_S)))
+    requests.write_bytes(inside.request_entry(replace(probe, interval_s=inside.INTERVAL_S)))
     process = subprocess.Popen(
         [
             inside.binary(ARCHITECTURE),
-            *inside.arguments(KEY, duration_s, [target], str(resolver), str(requests)),
+            *inside.arguments(KEY, duration_s, [probe], str(resolver), str(requests)),
         ],
         stdout=subprocess.PIPE,
         text=True,
@@ -101,7 +101,7 @@ def run(
         text, _ = process.communicate(timeout=60)
     finally:
         process.kill()
-    return text, [sample for line in inside.parse_log(text, KEY, [target]) for sample in line.samples]
+    return text, [sample for line in inside.parse_log(text, KEY, [probe]) for sample in line.samples]
 
 
 def outcomes(samples: list[Sample]) -> set[ProbeOutcome]:
@@ -143,7 +143,7 @@ def test_closed_port_is_refused(names: FakeDns, tmp_path: Path) -> None:
 
 
 def test_stale_or_missing_dns_record_is_a_failure(names: FakeDns, tmp_path: Path) -> None:
-    dns_target = Target(name="dns", url="dns://kubernetes.default.svc", expect="10.96.0.1")
+    dns_target = Probe(name="dns", url="dns://kubernetes.default.svc", expect="10.96.0.1")
     assert outcomes(run(dns_target, names.resolver(tmp_path))[1]) == {ProbeOutcome.OK}
     names.records["kubernetes.default.svc"] = "10.96.0.99"
     assert outcomes(run(dns_target, names.resolver(tmp_path))[1]) == {ProbeOutcome.CONTENT}
@@ -154,17 +154,17 @@ def test_stale_or_missing_dns_record_is_a_failure(names: FakeDns, tmp_path: Path
 @pytest.mark.parametrize("misbehaviour", ["silent", "mismatches_question"])
 def test_missing_or_mismatched_dns_response_is_a_timeout(names: FakeDns, tmp_path: Path, misbehaviour: str) -> None:
     setattr(names, misbehaviour, True)
-    dns_target = Target(name="dns", url="dns://kubernetes.default.svc", expect="10.96.0.1")
+    dns_target = Probe(name="dns", url="dns://kubernetes.default.svc", expect="10.96.0.1")
     assert outcomes(run(dns_target, names.resolver(tmp_path), duration_s=2)[1]) == {ProbeOutcome.TIMEOUT}
 
 
 def test_dns_name_that_resolves_to_a_dead_pod_is_refused(
     serve: Callable[[bytes | None], int], names: FakeDns, tmp_path: Path
 ) -> None:
-    target = http(serve(OK_RESPONSE), host="web.shop.svc")
-    assert outcomes(run(target, names.resolver(tmp_path))[1]) == {ProbeOutcome.OK}
+    probe = http(serve(OK_RESPONSE), host="web.shop.svc")
+    assert outcomes(run(probe, names.resolver(tmp_path))[1]) == {ProbeOutcome.OK}
     names.records["web.shop.svc"] = "127.0.0.99"  # nothing listens there
-    assert outcomes(run(target, names.resolver(tmp_path))[1]) == {ProbeOutcome.REFUSED}
+    assert outcomes(run(probe, names.resolver(tmp_path))[1]) == {ProbeOutcome.REFUSED}
 
 
 def test_paused_prober_leaves_a_gap_and_no_outage(
@@ -187,7 +187,7 @@ def test_c_constants_match_the_python_constants() -> None:
     source = build.SOURCE.read_text()
     assert f"MIN_INTERVAL_US = {round(inside.INTERVAL_S * 1e6)}," in source
     assert f"MAX_EXPECTED = {inside.MAX_EXPECTED_BYTES}," in source
-    assert f"MAX_TARGETS = {inside.MAX_TARGETS}," in source
+    assert f"MAX_TARGETS = {inside.MAX_PROBES}," in source
 
 
 def test_log_with_another_key_is_rejected() -> None:

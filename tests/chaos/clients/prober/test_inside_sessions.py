@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from evenkeel.chaos.clients.prober import inside
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome
 from tests.chaos.fake_kubelet import ARCHITECTURE
 
@@ -121,16 +121,16 @@ def play(tmp_path: Path) -> Play:
         server = scripted_server(steps, seen)
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         url = f"http://127.0.0.1:{server.server_port}/"
-        target = Target(name="web", url=url, expect="hello", interval_s=inside.INTERVAL_S, **fields)
+        probe = Probe(name="web", url=url, expect="hello", interval_s=inside.INTERVAL_S, **fields)
         requests = tmp_path / "requests"
-        requests.write_bytes(inside.request_entry(target))
-        command = [inside.binary(ARCHITECTURE), *inside.arguments("key", 30, [target], "", str(requests))]
+        requests.write_bytes(inside.request_entry(probe))
+        command = [inside.binary(ARCHITECTURE), *inside.arguments("key", 30, [probe], "", str(requests))]
         with server, subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
             assert process.stdout is not None
             try:
                 for text in process.stdout:
                     seen.log += text
-                    lines = inside.parse_log(seen.log, "key", [target])
+                    lines = inside.parse_log(seen.log, "key", [probe])
                     samples = {s.seq: s for line in lines for s in line.samples if s.seq < len(steps)}
                     if len(samples) == len(steps):
                         break
@@ -278,5 +278,5 @@ def test_oversized_and_malformed_cookies_are_ignored(play: Play) -> None:
 
 @pytest.mark.parametrize("url", ["tcp://db:5432", "grpc://api:9000", "dns://web.shop.svc"])
 def test_only_http_targets_have_a_pool_or_a_jar(url: str) -> None:
-    with_flags = Target(name="t", url=url, reuse=True, cookies=True)
-    assert inside.request_entry(with_flags) == inside.request_entry(Target(name="t", url=url))
+    with_flags = Probe(name="t", url=url, reuse=True, cookies=True)
+    assert inside.request_entry(with_flags) == inside.request_entry(Probe(name="t", url=url))

@@ -21,7 +21,7 @@ from evenkeel.chaos.clients.outages import compute_outage, find_stalls
 from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.http import CACHE_HIT_HEADER_PATTERN
 from evenkeel.chaos.clients.prober.prober import Prober, ProberError
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample, SamplesError, read
 from tests.chaos.clients.prober.local_server import LocalServer
 from tests.processes import is_running
@@ -39,8 +39,8 @@ def server() -> Iterator[LocalServer]:
         yield running
 
 
-def probe(folder: Path, seconds: float, *targets: Target) -> dict[str, list[Sample]]:
-    with Prober(Config(targets=list(targets), samples=str(folder / "samples"))) as prober:
+def probe(folder: Path, seconds: float, *probes: Probe) -> dict[str, list[Sample]]:
+    with Prober(Config(probes=list(probes), samples=str(folder / "samples"))) as prober:
         time.sleep(seconds)
     return prober.recording().samples
 
@@ -60,7 +60,7 @@ def outcomes(samples: list[Sample]) -> set[ProbeOutcome]:
 @pytest.mark.rerun_if_cpu_starved(reason="counts the probes sent in one second")
 @pytest.mark.timed
 def test_probes_are_sent_on_schedule_over_new_connections(server: LocalServer, tmp_path: Path) -> None:
-    samples = probe(tmp_path, 1.0, Target(name="t", url=server.url, interval_s=0.02))["t"]
+    samples = probe(tmp_path, 1.0, Probe(name="t", url=server.url, interval_s=0.02))["t"]
     assert 40 <= len(samples) <= 60
     assert outcomes(samples) == {ProbeOutcome.OK}
     assert [s.seq for s in samples] == list(range(len(samples)))
@@ -68,14 +68,14 @@ def test_probes_are_sent_on_schedule_over_new_connections(server: LocalServer, t
 
 
 def test_probes_send_cache_control_no_cache(server: LocalServer, tmp_path: Path) -> None:
-    probe(tmp_path, 0.2, Target(name="t", url=server.url))
+    probe(tmp_path, 0.2, Probe(name="t", url=server.url))
     assert all(b"\r\ncache-control: no-cache\r\n" in head for head in server.heads)
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="counts connections, and a slow response makes the prober open another")
 @pytest.mark.timed
 def test_connections_are_reused_when_configured(server: LocalServer, tmp_path: Path) -> None:
-    samples = probe(tmp_path, 0.6, Target(name="t", url=server.url, interval_s=0.02, reuse=True))["t"]
+    samples = probe(tmp_path, 0.6, Probe(name="t", url=server.url, interval_s=0.02, reuse=True))["t"]
     assert outcomes(samples) == {ProbeOutcome.OK}
     assert server.connections < 5
 
@@ -84,7 +84,7 @@ def test_connections_are_reused_when_configured(server: LocalServer, tmp_path: P
 @pytest.mark.timed
 def test_a_target_that_hangs_does_not_stop_the_schedule(server: LocalServer, tmp_path: Path) -> None:
     server.mode = "hang"
-    samples = probe(tmp_path, 1.0, Target(name="t", url=server.url, interval_s=0.02, timeout_s=0.3))["t"]
+    samples = probe(tmp_path, 1.0, Probe(name="t", url=server.url, interval_s=0.02, timeout_s=0.3))["t"]
     assert 40 <= len(samples) <= 60
     assert outcomes(samples) == {ProbeOutcome.TIMEOUT}
     assert all(0.25 < s.duration_s < 0.6 for s in samples if s.outcome.conclusive)
@@ -104,26 +104,26 @@ def test_each_kind_of_response_has_its_own_outcome(
     server: LocalServer, tmp_path: Path, mode: str, expected: ProbeOutcome
 ) -> None:
     server.mode = mode
-    samples = probe(tmp_path, 0.3, Target(name="t", url=server.url, timeout_s=LONG_TIMEOUT_S))["t"]
+    samples = probe(tmp_path, 0.3, Probe(name="t", url=server.url, timeout_s=LONG_TIMEOUT_S))["t"]
     assert outcomes(samples) == {expected}
 
 
 def test_a_closed_port_is_refused(tmp_path: Path) -> None:
-    samples = probe(tmp_path, 0.3, Target(name="t", url="http://127.0.0.1:9/"))["t"]
+    samples = probe(tmp_path, 0.3, Probe(name="t", url="http://127.0.0.1:9/"))["t"]
     assert outcomes(samples) == {ProbeOutcome.REFUSED}
 
 
 def test_each_write_has_a_unique_key(server: LocalServer, tmp_path: Path) -> None:
-    target = Target(name="w", url=server.url, method="POST", body='{"key":"{seq}"}', interval_s=0.02, reuse=True)
-    samples = probe(tmp_path, 0.5, target)["w"]
+    request = Probe(name="w", url=server.url, method="POST", body='{"key":"{seq}"}', interval_s=0.02, reuse=True)
+    samples = probe(tmp_path, 0.5, request)["w"]
     assert sorted(server.bodies) == sorted(f'{{"key":"{s.seq}"}}'.encode() for s in samples if s.outcome.conclusive)
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="compares a measured outage with its real duration")
 @pytest.mark.timed
 def test_measured_outage_matches_the_real_duration(server: LocalServer, tmp_path: Path) -> None:
-    target = Target(name="t", url=server.url, interval_s=0.02)
-    with Prober(Config(targets=[target], samples=str(tmp_path / "samples"))) as prober:
+    probe = Probe(name="t", url=server.url, interval_s=0.02)
+    with Prober(Config(probes=[probe], samples=str(tmp_path / "samples"))) as prober:
         time.sleep(0.5)
         began = time.monotonic()
         server.mode = "bad"
@@ -140,8 +140,8 @@ def test_measured_outage_matches_the_real_duration(server: LocalServer, tmp_path
 
 @pytest.mark.timed
 def test_paused_prober_records_a_stall_and_no_failures(server: LocalServer, tmp_path: Path) -> None:
-    target = Target(name="t", url=server.url, interval_s=0.02, timeout_s=LONG_TIMEOUT_S)
-    with Prober(Config(targets=[target], samples=str(tmp_path / "samples"))) as prober:
+    probe = Probe(name="t", url=server.url, interval_s=0.02, timeout_s=LONG_TIMEOUT_S)
+    with Prober(Config(probes=[probe], samples=str(tmp_path / "samples"))) as prober:
         time.sleep(0.4)
         assert prober.pid is not None
         os.kill(prober.pid, signal.SIGSTOP)
@@ -157,7 +157,7 @@ def test_paused_prober_records_a_stall_and_no_failures(server: LocalServer, tmp_
 @pytest.mark.rerun_if_cpu_starved(reason="counts the probes recorded in 0.6 s")
 @pytest.mark.timed
 def test_samples_can_be_read_while_the_prober_runs(server: LocalServer, tmp_path: Path) -> None:
-    with Prober(Config(targets=[Target(name="t", url=server.url)], samples=str(tmp_path / "samples"))) as prober:
+    with Prober(Config(probes=[Probe(name="t", url=server.url)], samples=str(tmp_path / "samples"))) as prober:
         time.sleep(0.6)
         assert len(prober.recording().samples["t"]) >= 5
 
@@ -166,8 +166,8 @@ def test_the_prober_does_not_outlive_a_killed_parent(server: LocalServer, tmp_pa
     script = (
         "import sys, time; from evenkeel.chaos.clients.prober.prober import Prober\n"
         "from evenkeel.chaos.clients.prober.config import Config\n"
-        "from evenkeel.chaos.history.probe_target import Target\n"
-        f"p = Prober(Config(targets=[Target(name='t', url={server.url!r})], samples={str(tmp_path / 's')!r}))\n"
+        "from evenkeel.chaos.history.probe import Probe\n"
+        f"p = Prober(Config(probes=[Probe(name='t', url={server.url!r})], samples={str(tmp_path / 's')!r}))\n"
         "p.start(); print(p.pid, flush=True); time.sleep(60)"
     )
     parent = subprocess.Popen([sys.executable, "-c", script], cwd=ROOT, stdout=subprocess.PIPE)
@@ -180,7 +180,7 @@ def test_the_prober_does_not_outlive_a_killed_parent(server: LocalServer, tmp_pa
 
 
 def test_prober_exits_after_its_maximum_duration(server: LocalServer, tmp_path: Path) -> None:
-    config = Config(targets=[Target(name="t", url=server.url)], samples=str(tmp_path / "s"), max_duration_s=0.3)
+    config = Config(probes=[Probe(name="t", url=server.url)], samples=str(tmp_path / "s"), max_duration_s=0.3)
     prober = Prober(config)
     prober.start()
     wait_for_exit(prober)
@@ -198,7 +198,7 @@ def test_prober_exits_after_its_maximum_duration(server: LocalServer, tmp_path: 
 def test_end_marker_is_written_only_after_a_regular_stop(
     server: LocalServer, tmp_path: Path, signum: signal.Signals, reason: str
 ) -> None:
-    config = Config(targets=[Target(name="t", url=server.url)], samples=str(tmp_path / "s"))
+    config = Config(probes=[Probe(name="t", url=server.url)], samples=str(tmp_path / "s"))
     with Prober(config) as stopped:
         assert stopped.ended_early == ""
     assert stopped.ended_early == ""
@@ -214,8 +214,8 @@ def test_end_marker_is_written_only_after_a_regular_stop(
 def test_samples_file_is_private_and_holds_no_secrets(server: LocalServer, tmp_path: Path) -> None:
     (tmp_path / "samples").touch(0o644)
     url = f"http://s3cr3t-user:s3cr3t-word@127.0.0.1:{server.port}/s?key=s3cr3t-query#s3cr3t"
-    target = Target(name="t", url=url, headers={"X-Token": "s3cr3t-header"}, body="s3cr3t-body", method="POST")
-    assert outcomes(probe(tmp_path, 0.2, target)["t"]) == {ProbeOutcome.OK}
+    request = Probe(name="t", url=url, headers={"X-Token": "s3cr3t-header"}, body="s3cr3t-body", method="POST")
+    assert outcomes(probe(tmp_path, 0.2, request)["t"]) == {ProbeOutcome.OK}
     content = (tmp_path / "samples").read_bytes()
     assert b"s3cr3t" not in content
     assert f"http://127.0.0.1:{server.port}/s".encode() in content
@@ -223,7 +223,7 @@ def test_samples_file_is_private_and_holds_no_secrets(server: LocalServer, tmp_p
 
 
 def test_url_credentials_are_sent_as_basic_auth(server: LocalServer, tmp_path: Path) -> None:
-    probe(tmp_path, 0.2, Target(name="t", url=f"http://ann:p%40ss@127.0.0.1:{server.port}/"))
+    probe(tmp_path, 0.2, Probe(name="t", url=f"http://ann:p%40ss@127.0.0.1:{server.port}/"))
     assert b"authorization: basic YW5uOnBAc3M=".lower() in server.heads[0]
 
 
@@ -238,7 +238,7 @@ def test_url_credentials_are_sent_as_basic_auth(server: LocalServer, tmp_path: P
 )
 def test_invalid_target_url_is_reported_without_its_password(tmp_path: Path, url: str, message: str) -> None:
     with pytest.raises(ProberError, match=re.escape(message)) as raised:
-        Prober(Config(targets=[Target(name="t", url=url)], samples=str(tmp_path / "s"))).start()
+        Prober(Config(probes=[Probe(name="t", url=url)], samples=str(tmp_path / "s"))).start()
     assert "s3cr3t" not in str(raised.value)
 
 
@@ -250,8 +250,8 @@ def test_response_without_the_expected_text_is_a_content_failure(
     server: LocalServer, tmp_path: Path, mode: str, expect: str, expected: ProbeOutcome
 ) -> None:
     server.mode = mode
-    target = Target(name="t", url=server.url, expect=expect, timeout_s=LONG_TIMEOUT_S)
-    assert outcomes(probe(tmp_path, 0.2, target)["t"]) == {expected}
+    request = Probe(name="t", url=server.url, expect=expect, timeout_s=LONG_TIMEOUT_S)
+    assert outcomes(probe(tmp_path, 0.2, request)["t"]) == {expected}
 
 
 @pytest.mark.parametrize(
@@ -282,7 +282,7 @@ def test_file_without_a_samples_header_is_rejected(tmp_path: Path) -> None:
 
 
 def test_truncated_last_record_is_skipped(server: LocalServer, tmp_path: Path) -> None:
-    whole = len(probe(tmp_path, 0.3, Target(name="t", url=server.url))["t"])
+    whole = len(probe(tmp_path, 0.3, Probe(name="t", url=server.url))["t"])
     path = tmp_path / "samples"
     *lines, last, _ = path.read_bytes().splitlines(keepends=True)
     path.write_bytes(b"".join(lines) + last[:-5])
@@ -293,7 +293,7 @@ def test_truncated_last_record_is_skipped(server: LocalServer, tmp_path: Path) -
 
 @pytest.mark.parametrize("cut", [slice(1, 2), slice(1, 3), slice(-2, -1)], ids=["first", "two", "last"])
 def test_removed_samples_are_detected(server: LocalServer, tmp_path: Path, cut: slice) -> None:
-    probe(tmp_path, 0.3, Target(name="t", url=server.url))
+    probe(tmp_path, 0.3, Probe(name="t", url=server.url))
     path = tmp_path / "samples"
     lines = path.read_bytes().splitlines(keepends=True)
     del lines[cut]
@@ -305,7 +305,7 @@ def test_removed_samples_are_detected(server: LocalServer, tmp_path: Path, cut: 
 @pytest.mark.parametrize("offset", [0, 1, 11])
 def test_modified_samples_are_detected(server: LocalServer, tmp_path: Path, offset: int) -> None:
     """A byte taken out."""
-    probe(tmp_path, 0.3, Target(name="t", url=server.url))
+    probe(tmp_path, 0.3, Probe(name="t", url=server.url))
     path = tmp_path / "samples"
     whole = path.read_bytes()
     start = whole.index(b"\n") + 1 + offset
@@ -338,10 +338,10 @@ def test_tcp_probe_outcome_depends_on_the_response_text(tmp_path: Path) -> None:
         samples = probe(
             tmp_path,
             0.5,
-            Target(name="good", url=url, body=f"{set_command}QUIT\r\n", expect=good, timeout_s=LONG_TIMEOUT_S),
-            Target(name="refused", url=url, body="QUIT\r\n", expect=good, timeout_s=LONG_TIMEOUT_S),
-            Target(name="gone", url=url, body="GONE\r\n", expect=good, timeout_s=LONG_TIMEOUT_S),
-            Target(name="silent", url=url, body=set_command, expect=good, timeout_s=0.2),
+            Probe(name="good", url=url, body=f"{set_command}QUIT\r\n", expect=good, timeout_s=LONG_TIMEOUT_S),
+            Probe(name="refused", url=url, body="QUIT\r\n", expect=good, timeout_s=LONG_TIMEOUT_S),
+            Probe(name="gone", url=url, body="GONE\r\n", expect=good, timeout_s=LONG_TIMEOUT_S),
+            Probe(name="silent", url=url, body=set_command, expect=good, timeout_s=0.2),
         )
         server.shutdown()
         thread.join()

@@ -16,7 +16,7 @@ import pytest
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.schedule import ProbeScheduler
 from evenkeel.chaos.clients.prober.transport import MAX_RESPONSE, parse_address
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.kube.tls import Tls
 from tests.adversarial.secrets.authority import Authority
@@ -51,9 +51,9 @@ RESPONSES = {
 }
 
 
-def target(url: str, **fields: Any) -> Target:
+def target(url: str, **fields: Any) -> Probe:
     """Return a target that is probed only once during a test, with a timeout that tolerates a busy machine."""
-    return Target(name="t", url=url, **{"interval_s": 60, "timeout_s": 10} | fields)
+    return Probe(name="t", url=url, **{"interval_s": 60, "timeout_s": 10} | fields)
 
 
 def from_outside(url: str, **fields: Any) -> ProbeOutcome:

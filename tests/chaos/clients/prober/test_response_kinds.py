@@ -20,8 +20,8 @@ from evenkeel.chaos.clients.prober.config import Config
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.clients.probes import health, served
 from evenkeel.chaos.history.fault_times import WallClock
-from evenkeel.chaos.history.probe_target import Target
-from evenkeel.chaos.history.sample import ProbeOutcome, Sample, by_target, throttled
+from evenkeel.chaos.history.probe import Probe
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample, by_probe, throttled
 from evenkeel.kube.objects.pod import PodTemplate
 from evenkeel.model.impact.outage_limit import OutageLimit
 from tests.chaos.clients.prober.test_inside import KEY, Server
@@ -31,7 +31,7 @@ pytestmark = pytest.mark.integration(waits=True)
 
 FORM = b'<html><form method="post"><input type="password"></form></html>'
 TESTED, REACHABLE = Evidence.TESTED, Evidence.REACHABLE
-Probe = Callable[[Sequence[Target], int], dict[str, list[Sample]]]
+Send = Callable[[Sequence[Probe], int], dict[str, list[Sample]]]
 
 
 def response(body: bytes = b"", status: int = 200, header: bytes = b"Server: test") -> bytes:
@@ -39,29 +39,29 @@ def response(body: bytes = b"", status: int = 200, header: bytes = b"Server: tes
 
 
 @pytest.fixture
-def target() -> Iterator[Callable[..., Target]]:
+def target() -> Iterator[Callable[..., Probe]]:
     """Yield a function that starts a server with one response, and returns a request to it."""
     with ExitStack() as servers:
 
         def start(name, answer, *, by_user=False, **fields):
             url = f"http://127.0.0.1:{servers.enter_context(closing(Server(answer))).port}/"
-            request = Target(name=name, url=url, kind="app", interval_s=0.1, timeout_s=5, **fields)
-            return health.classify_target(request, PodTemplate(), by_user=by_user)
+            request = Probe(name=name, url=url, kind="app", interval_s=0.1, timeout_s=5, **fields)
+            return health.classify_probe(request, PodTemplate(), by_user=by_user)
 
         yield start
 
 
 @pytest.fixture(params=["in a pod", "on this machine"])
-def probe(request, tmp_path) -> Probe:
+def probe(request, tmp_path) -> Send:
     def in_pod(targets, seconds):
         file = tmp_path / "requests"
         file.write_bytes(b"".join(map(inside.request_entry, targets)))
         command = [inside.binary(ARCHITECTURE), *inside.arguments(KEY, seconds, targets, "/dev/null", str(file))]
         log = subprocess.run(command, capture_output=True, text=True, check=True, timeout=60).stdout
-        return by_target([sample for line in inside.parse_log(log, KEY, targets) for sample in line.samples], targets)
+        return by_probe([sample for line in inside.parse_log(log, KEY, targets) for sample in line.samples], targets)
 
     def here(targets, seconds):
-        with Prober(Config(targets=list(targets), samples=str(tmp_path / "samples"))) as prober:
+        with Prober(Config(probes=list(targets), samples=str(tmp_path / "samples"))) as prober:
             time.sleep(seconds)
         return prober.recording().samples
 
@@ -95,7 +95,7 @@ def test_a_prober_backs_off_from_429_and_measures_nothing_meanwhile(probe, targe
 
 
 def test_a_short_pause_within_a_generous_limit_is_no_pass():
-    web = Target(name="web", url="http://web/", kind="app", interval_s=0.1)
+    web = Probe(name="web", url="http://web/", kind="app", interval_s=0.1)
     outcomes = [ProbeOutcome.OK] * 20 + [ProbeOutcome.THROTTLED] * 10 + [ProbeOutcome.OK] * 20
     samples = [Sample.of("web", seq, seq / 10, seq / 10, seq / 10, outcome) for seq, outcome in enumerate(outcomes)]
     measured = compute_outage(samples, web.interval_s)

@@ -7,15 +7,15 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample, SamplesError, Writer, read, stream
 
-TARGET = Target(name="GET /orders/{id}", url="http://127.0.0.1")
+TARGET = Probe(name="GET /orders/{id}", url="http://127.0.0.1")
 SAMPLES = [Sample.of(TARGET.name, seq, seq, seq, seq + 0.5, outcome) for seq, outcome in enumerate(ProbeOutcome)]
 
 
-def saved(folder: Path, *targets: Target) -> Path:
-    with closing(Writer(folder / "samples", targets)) as writer:
+def saved(folder: Path, *probes: Probe) -> Path:
+    with closing(Writer(folder / "samples", probes)) as writer:
         for sample in SAMPLES:
             writer.add(sample)
         writer.end()

@@ -19,7 +19,7 @@ from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.safety import safety_session
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest, RestError
@@ -28,7 +28,7 @@ from tests.chaos.fake_api import OWN_PODS, PODS, WEB, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet
 
 POLICIES = "/apis/networking.k8s.io/v1/namespaces/reference/networkpolicies"
-CONNECT = Target(name="db", url="tcp://10.0.0.1:5432", service="reference/db")
+CONNECT = Probe(name="db", url="tcp://10.0.0.1:5432", service="reference/db")
 
 
 @pytest.fixture
@@ -41,8 +41,8 @@ def context(api: FakeApi, kubelet: FakeKubelet, state: Path, tmp_path: Path) -> 
     safety_session.end(cluster)
 
 
-def admitted(context: ExperimentContext, target: Target = routes.DNS_TARGET) -> dict[str, Any]:
-    return ProbePod(context.rest, "run", placements.candidates(context, ())[0], [target]).admitted_pod(60)
+def admitted(context: ExperimentContext, probe: Probe = routes.DNS_PROBE) -> dict[str, Any]:
+    return ProbePod(context.rest, "run", placements.candidates(context, ())[0], [probe]).admitted_pod(60)
 
 
 def join_mesh(api: FakeApi) -> None:
@@ -114,13 +114,13 @@ def test_a_mesh_with_an_unknown_proxy_is_recognized_by_its_redirection(
     for pod in api.list_objects(PODS):
         pod["spec"]["containers"].append({"name": "dataplane", "image": "proxy:1"})
         pod["spec"]["initContainers"] = [redirect]
-    assert placements.usable(context, [CONNECT, routes.DNS_TARGET]) == [routes.DNS_TARGET]
+    assert placements.usable(context, [CONNECT, routes.DNS_PROBE]) == [routes.DNS_PROBE]
 
 
 def test_a_tcp_connect_is_never_sent_through_a_mesh_proxy(api: FakeApi, context: ExperimentContext) -> None:
     assert placements.usable(context, [CONNECT]) == [CONNECT]
     join_mesh(api)
-    assert placements.usable(context, [CONNECT, routes.DNS_TARGET]) == [routes.DNS_TARGET]
+    assert placements.usable(context, [CONNECT, routes.DNS_PROBE]) == [routes.DNS_PROBE]
     with pytest.raises(KeptOutError, match="reference/db"):
         admitted(context, CONNECT)
 
@@ -147,7 +147,7 @@ def test_a_sidecar_that_is_never_ready_is_named_and_its_pod_removed(api: FakeApi
 
     api.admit = inject
     first = placements.find(context.rest, ())[0]
-    pods = ProbePods(context, safety_session.for_cluster(context.cluster), [routes.DNS_TARGET])
+    pods = ProbePods(context, safety_session.for_cluster(context.cluster), [routes.DNS_PROBE])
     with pytest.raises(RestError, match="slow-proxy"):  # another architecture would not help, and is not tried
         pods.start([first, placements.Placement(first.name, "", "other", "")], 1)
     assert api.list_objects(OWN_PODS) == []

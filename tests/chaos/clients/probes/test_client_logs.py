@@ -14,7 +14,7 @@ from evenkeel.base.timing import clock
 from evenkeel.chaos.checks.in_cluster import mark_incomplete, worst_result
 from evenkeel.chaos.clients.probes import placements, routes
 from evenkeel.chaos.clients.probes.probe_pod import ProbePod
-from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Target
+from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, RequestResult
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import OWN_PODS, FakeApi
@@ -27,7 +27,7 @@ pytestmark = pytest.mark.integration(simulated=True)
 def client(api: FakeApi, kubelet: FakeKubelet, tmp_path: Path) -> Iterator[ProbePod]:
     """Yield a started client that probes DNS, once its first log line has been read."""
     rest = Rest.for_cluster(KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake"))
-    dns_client = ProbePod(rest, "run-1", placements.find(rest, ())[0], [routes.DNS_TARGET])
+    dns_client = ProbePod(rest, "run-1", placements.find(rest, ())[0], [routes.DNS_PROBE])
     dns_client.create_pod(60)
     dns_client.start()
     deadline = clock.now() + 60
@@ -107,8 +107,8 @@ def test_client_clock_is_mapped_to_the_local_clock_from_its_log(client: ProbePod
     assert before - client.last_line_at < client.clock_error_s + 5  # a busy machine holds up the program
 
 
-def target(verdict: str, longest_s: float = 0.0) -> Target:
-    return Target(name="dns", verdict=verdict, longest_outage_s=longest_s)  # type: ignore[arg-type]
+def target(verdict: str, longest_s: float = 0.0) -> RequestResult:
+    return RequestResult(name="dns", verdict=verdict, longest_outage_s=longest_s)  # type: ignore[arg-type]
 
 
 def test_worst_result_of_several_clients_counts() -> None:

@@ -12,7 +12,7 @@ from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.experiment.experiment_run import affected_nodes
 from evenkeel.chaos.faults.catalogue import fault
 from evenkeel.chaos.faults.victim import Victim
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
 from tests.chaos.fake_api import FakeApi
@@ -28,8 +28,8 @@ def rest(api: FakeApi, tmp_path: Path) -> Rest:
     return Rest.for_cluster(KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake"))
 
 
-def default_targets(rest: Rest, *wanted: str, app: str = "reference/web", text: str = "") -> dict[str, Target]:
-    return {target.name: target for target in routes.default_targets(rest, parse(app), wanted or ALL_ROUTES, text)}
+def default_probes(rest: Rest, *wanted: str, app: str = "reference/web", text: str = "") -> dict[str, Probe]:
+    return {probe.name: probe for probe in routes.default_probes(rest, parse(app), wanted or ALL_ROUTES, text)}
 
 
 def test_each_route_to_the_application_is_probed_once(api: FakeApi, rest: Rest) -> None:
@@ -37,26 +37,26 @@ def test_each_route_to_the_application_is_probed_once(api: FakeApi, rest: Rest) 
     create_service(api, "other", selector={"app": "other"})
     create_service(api, "web", clusterIP="10.96.0.9", ports=HTTP)
     create_service(api, "web-again", clusterIP="10.96.0.10", ports=HTTP)
-    targets = default_targets(rest)
-    assert {name: target.url for name, target in targets.items() if name != "dns"} == {
+    probes = default_probes(rest)
+    assert {name: probe.url for name, probe in probes.items() if name != "dns"} == {
         "headless reference/members": "http://members.reference.svc:8080/healthz",
         "service reference/web": "http://10.96.0.9:80/healthz",
         "node-port reference/web": f"http://{routes.NODE_PLACEHOLDER}:30080/healthz",
     }
-    assert targets["dns"].expect == "$(KUBERNETES_SERVICE_HOST)"
-    assert list(default_targets(rest, "dns")) == ["dns"]
+    assert probes["dns"].expect == "$(KUBERNETES_SERVICE_HOST)"
+    assert list(default_probes(rest, "dns")) == ["dns"]
 
 
 def test_node_port_with_local_traffic_policy_is_not_probed(api: FakeApi, rest: Rest) -> None:
     create_service(api, "web", ports=HTTP, externalTrafficPolicy="Local")
-    assert list(default_targets(rest, "service", "node-port")) == ["service reference/web"]
+    assert list(default_probes(rest, "service", "node-port")) == ["service reference/web"]
 
 
 def test_service_without_a_known_http_path_is_probed_by_tcp_connect(api: FakeApi, rest: Rest) -> None:
     create_service(api, "web", clusterIP="10.96.0.1", ports=[{"port": 5432}])
-    assert default_targets(rest, "service")["service reference/web"].url == "tcp://10.96.0.1:5432"
-    target = default_targets(rest, "service", text="ready")["service reference/web"]
-    assert (target.url, target.expect) == ("http://10.96.0.1:5432/", "ready")
+    assert default_probes(rest, "service")["service reference/web"].url == "tcp://10.96.0.1:5432"
+    probe = default_probes(rest, "service", text="ready")["service reference/web"]
+    assert (probe.url, probe.expect) == ("http://10.96.0.1:5432/", "ready")
 
 
 def test_liveness_path_is_preferred_to_the_readiness_path(api: FakeApi, rest: Rest) -> None:
@@ -65,7 +65,7 @@ def test_liveness_path_is_preferred_to_the_readiness_path(api: FakeApi, rest: Re
     container = CONTAINER | {"readinessProbe": readiness, "livenessProbe": CONTAINER["readinessProbe"]}
     api.template["spec"]["containers"] = [container]
     create_service(api, "web", ports=HTTP)
-    assert default_targets(rest, "service")["service reference/web"].url.endswith("/healthz")
+    assert default_probes(rest, "service")["service reference/web"].url.endswith("/healthz")
 
 
 def node(api: FakeApi, name: str, zone: str = "", **info: Any) -> None:

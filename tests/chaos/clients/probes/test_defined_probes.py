@@ -28,7 +28,7 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.measuring import probe_status
 from evenkeel.chaos.experiment.run import run
 from evenkeel.chaos.experiment.steps import preparation
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.result import Result, parse_timestamp
 from evenkeel.chaos.result_text import result_text
 from evenkeel.chaos.safety import records
@@ -70,7 +70,9 @@ def with_probes(settings: Settings, *probes: dict[str, Any], key: str = "referen
 def probe_results(result: Result) -> dict[str, tuple[bool, bool]]:
     """Return, for each probe, whether it is functional and whether it exceeded its limit."""
     return {
-        target.probe: (target.functional, target.verdict == "fail") for target in result.targets if target.kind == "app"
+        request.probe: (request.functional, request.verdict == "fail")
+        for request in result.targets
+        if request.kind == "app"
     }
 
 
@@ -128,8 +130,8 @@ def test_a_probe_names_its_grpc_service_and_the_name_in_its_certificate(api: Fak
     chosen, fault = runner.find_experiment("pod-kill")
     opened = preparation.open_run(chosen, with_probes(settings, *probes), fault)
     targets = user_probes.from_profile(opened.context, opened.profile)
-    assert [target.url.rpartition(":")[2] for target in targets.inside] == ["50051/shop.Cart"]
-    assert [target.tls.server_name for target in targets.outside] == ["shop.example"]
+    assert [probe.url.rpartition(":")[2] for probe in targets.inside] == ["50051/shop.Cart"]
+    assert [probe.tls.server_name for probe in targets.outside] == ["shop.example"]
 
 
 @pytest.mark.integration(waits=True)
@@ -187,9 +189,9 @@ def test_a_slow_request_within_its_timeout_is_no_outage(api: FakeApi, settings: 
     with http_server(slowly) as (port, _):
         create_service(api, "web", ports=[{"port": port}])
         result = runner.run("pod-kill", with_probes(settings, {"timeout_s": 4, "rate": 2}))
-    assert [(target.verdict, target.failed) for target in result.targets if target.kind == "app"] == [("pass", 0)], (
-        result.reason
-    )
+    assert [(request.verdict, request.failed) for request in result.targets if request.kind == "app"] == [
+        ("pass", 0)
+    ], result.reason
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="expects every probe to stay within its outage limit")
@@ -270,7 +272,7 @@ def test_through_the_service_proxy_an_outage_of_the_api_is_not_that_of_the_servi
 
     api.before_request["DELETE /api/v1/namespaces/reference/pods/web-0"] = interrupt_api
     result = runner.run("pod-kill", with_probes(settings, probe, inside=[], budgets={"F-01": {"app": 0.5}}))
-    assert [target.verdict for target in result.targets if target.kind == "app"] == ["unknown"], result.reason
+    assert [request.verdict for request in result.targets if request.kind == "app"] == ["unknown"], result.reason
     assert probe_results(result) == {"GET /cart through the API's service proxy": (True, False)}, result.reason
 
 
@@ -338,9 +340,9 @@ def test_dry_run_names_the_missing_permission_to_delete_secrets(
 def test_only_a_real_request_of_the_user_is_functional(url: str, probe: str, functional: bool) -> None:
     container = {"readinessProbe": {"httpGet": {"path": "up"}}, "livenessProbe": {"httpGet": {}}}
     template = msgspec.convert({"spec": {"containers": [container]}}, PodTemplate)
-    target = health.classify_target(Target(name="app", url=url), template, by_user=True)
-    assert (target.probe, target.functional) == (probe, functional)
-    assert not health.classify_target(target, template, by_user=False).functional
+    request = health.classify_probe(Probe(name="app", url=url), template, by_user=True)
+    assert (request.probe, request.functional) == (probe, functional)
+    assert not health.classify_probe(request, template, by_user=False).functional
 
 
 def test_reports_get_the_profile_and_the_command_without_secrets() -> None:
@@ -363,5 +365,5 @@ def test_reports_get_the_profile_and_the_command_without_secrets() -> None:
 def test_a_page_that_an_exec_probe_requests_is_only_a_health_check(command: str, is_real: bool) -> None:
     container = {"readinessProbe": {"exec": {"command": ["sh", "-c", command]}}}
     template = msgspec.convert({"spec": {"containers": [container]}}, PodTemplate)
-    page = Target(name="web", kind="app", url="http://127.0.0.1:80/")
-    assert health.classify_target(page, template, by_user=False).is_real == is_real
+    page = Probe(name="web", kind="app", url="http://127.0.0.1:80/")
+    assert health.classify_probe(page, template, by_user=False).is_real == is_real

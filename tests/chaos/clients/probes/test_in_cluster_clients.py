@@ -22,7 +22,7 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.measuring import baseline
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.history import history_file
-from evenkeel.chaos.result import Check, Result, Target
+from evenkeel.chaos.result import Check, RequestResult, Result
 from tests.chaos.fake_api import OWN_PODS, PODS, FakeApi
 from tests.chaos.fake_kubelet import FakeKubelet, create_service
 from tests.chaos.run_process import Run
@@ -47,7 +47,7 @@ def with_outage_limit(seconds: int, settings: Settings, folder: Path) -> Setting
     return msgspec.structs.replace(settings, app_url="", policy=str(policy))
 
 
-def target(result: Result, name: str) -> Target:
+def target(result: Result, name: str) -> RequestResult:
     return next(candidate for candidate in result.targets if candidate.name == name)
 
 

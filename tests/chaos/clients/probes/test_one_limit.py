@@ -8,12 +8,12 @@ from evenkeel.chaos.checks import call_results
 from evenkeel.chaos.checks.probe_results import evaluate_outage
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.history.calls import Call
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.chaos.result import FAIL, PASS, Verdict, timestamp
 from evenkeel.model.impact.outage_limit import OutageLimit
 
-TARGET = Target(name="app", url="http://web/", interval_s=0.1)
+TARGET = Probe(name="app", url="http://web/", interval_s=0.1)
 
 
 @pytest.mark.parametrize(

@@ -21,7 +21,7 @@ from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.result import Check, Target, timestamp
+from evenkeel.chaos.result import Check, RequestResult, timestamp
 from evenkeel.chaos.result_text import result_text
 from evenkeel.cli import prove
 from tests.chaos.clients.traffic.shop import LOCUSTFILE, Shop, write_locustfile
@@ -40,7 +40,7 @@ def with_task(*lines: str) -> str:
 
 def disrupt(
     file: str, shop: Shop, fault: Callable[[], object], limit_s: float | None = 1.5
-) -> tuple[dict[str, Target], Check]:
+) -> tuple[dict[str, RequestResult], Check]:
     traffic = UserTraffic(Traffic(locustfile=file, host=shop.url, users=3, timeout_s=1.5), "", limit_s)
     try:
         traffic.start()
@@ -49,10 +49,10 @@ def disrupt(
         fault()
         time.sleep(2.5)
         period = call_results.Period(start=start, end=time.monotonic(), format_timestamp=timestamp)
-        targets, check = locust_requests.evaluate(traffic.finish(), period, limit_s)
+        request_results, check = locust_requests.evaluate(traffic.finish(), period, limit_s)
     finally:
         traffic.stop()
-    return {target.name: target for target in targets}, check
+    return {request.name: request for request in request_results}, check
 
 
 def locust_processes() -> list[psutil.Process]:
@@ -119,21 +119,21 @@ def test_traffic_that_does_not_work_has_no_baseline(
 @pytest.mark.parametrize("base", ["HttpUser", "FastHttpUser"])
 @pytest.mark.timed
 def test_a_request_that_never_ends_fails_under_its_name(shop: Shop, tmp_path: Path, base: str) -> None:
-    targets, _ = disrupt(write_locustfile(tmp_path, base=base), shop, lambda: shop.hangs.append("/pay"))
-    assert {name: target.verdict for name, target in targets.items()} == {PRODUCT: "pass", CHECKOUT: "fail"}
-    assert targets[CHECKOUT].reason == "1 × no response within 1.5 s"
+    request_results, _ = disrupt(write_locustfile(tmp_path, base=base), shop, lambda: shop.hangs.append("/pay"))
+    assert {name: request.verdict for name, request in request_results.items()} == {PRODUCT: "pass", CHECKOUT: "fail"}
+    assert request_results[CHECKOUT].reason == "1 × no response within 1.5 s"
 
 
 @pytest.mark.parametrize("base", ["HttpUser", "FastHttpUser"])
 def test_a_request_whose_connection_is_closed_fails(shop: Shop, tmp_path: Path, base: str) -> None:
-    targets, _ = disrupt(write_locustfile(tmp_path, base=base), shop, lambda: shop.drops.extend(["/pay"] * 4))
-    assert targets[CHECKOUT].failed > 0
+    request_results, _ = disrupt(write_locustfile(tmp_path, base=base), shop, lambda: shop.drops.extend(["/pay"] * 4))
+    assert request_results[CHECKOUT].failed > 0
 
 
 def test_a_user_that_hangs_in_another_client_prevents_a_pass(shop: Shop, tmp_path: Path) -> None:
     file = write_locustfile(tmp_path, with_task("import requests", "requests.get(self.host + '/other')"))
-    targets, check = disrupt(file, shop, lambda: shop.hangs.append("/other"))
-    assert {check.verdict, *(target.verdict for target in targets.values())} == {"unknown"}
+    request_results, check = disrupt(file, shop, lambda: shop.hangs.append("/other"))
+    assert {check.verdict, *(request.verdict for request in request_results.values())} == {"unknown"}
     assert "something other than an HTTP request" in check.message
 
 
@@ -144,8 +144,10 @@ def test_without_a_limit_the_requests_must_still_recover(shop: Shop, tmp_path: P
 
 
 def test_a_locust_that_died_prevents_a_pass(shop: Shop, tmp_path: Path) -> None:
-    targets, check = disrupt(write_locustfile(tmp_path), shop, lambda: (time.sleep(1), locust_processes()[0].kill()))
-    assert {check.verdict, *(target.verdict for target in targets.values())} == {"unknown"}
+    request_results, check = disrupt(
+        write_locustfile(tmp_path), shop, lambda: (time.sleep(1), locust_processes()[0].kill())
+    )
+    assert {check.verdict, *(request.verdict for request in request_results.values())} == {"unknown"}
     assert "SIGKILL" in check.message
 
 
@@ -155,8 +157,8 @@ def test_a_locust_that_is_cpu_bound_prevents_a_pass(
     monkeypatch.setattr("evenkeel.chaos.history.locust_recording.MAX_TIMER_LAG_S", 0.25)
     busy = tmp_path / "busy"
     lines = ("import os, time", f"end = time.time() + 0.4 * os.path.exists('{busy}')", "while time.time() < end: pass")
-    targets, check = disrupt(write_locustfile(tmp_path, with_task(*lines)), shop, busy.touch)
-    assert {check.verdict, *(target.verdict for target in targets.values())} == {"unknown"}
+    request_results, check = disrupt(write_locustfile(tmp_path, with_task(*lines)), shop, busy.touch)
+    assert {check.verdict, *(request.verdict for request in request_results.values())} == {"unknown"}
     assert "bottleneck" in check.message
 
 
@@ -174,7 +176,7 @@ def test_an_outage_of_one_request_fails_a_fault_that_the_probes_pass(
     api.before_request[KILLED] = lambda: setattr(shop, "failing", "/pay")
     result = runner.run("pod-kill", traffic_settings)
     assert result.verdict == "fail"
-    assert [target.name for target in result.targets if target.verdict == "fail"] == [CHECKOUT]
+    assert [request.name for request in result.targets if request.verdict == "fail"] == [CHECKOUT]
     assert f"pass     {PRODUCT}" in result_text(result)
     assert "status 503" in result.reason
     assert "secret-word" not in msgspec.json.encode(result).decode()

@@ -63,7 +63,7 @@ class Injection(msgspec.Struct):
 def inject(local_etcd: LocalEtcd, fault: Fault, target: str = "") -> Injection:
     """Inject, as the runner does, and wait for the proof."""
     context = context_for(local_etcd)
-    victim = fault.select(context, target or next(iter(fault.targets)))
+    victim = fault.select(context, target or next(iter(fault.variants)))
     undo = fault.rollback(context, victim)
     before = dict(fault.evidence(context, victim))
     fault.inject(context, victim)

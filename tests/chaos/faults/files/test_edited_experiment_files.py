@@ -22,7 +22,7 @@ def edited_copy(folder: Path, old: str, new: str) -> Path:
 
 def test_a_copy_with_other_arguments_runs_the_built_in_fault(tmp_path: Path) -> None:
     definition, fault = custom.read(edited_copy(tmp_path, "target: kill}", "target: delete}"))
-    assert (fault.id, definition.target) == ("F-01", "delete")
+    assert (fault.id, definition.variant) == ("F-01", "delete")
 
 
 def test_a_copy_with_another_action_is_refused(tmp_path: Path) -> None:

@@ -76,7 +76,7 @@ def test_only_a_failed_rollback_is_repeated_and_it_fails_the_experiment(
     monkeypatch.chdir(tmp_path)
     rollbacks = [shell(f"echo >> first; test `wc -l < first` -gt {failures}"), shell("echo >> second")]
     _, fault = runner.find_experiment(write(tmp_path, method=[terminate(ns="reference")], rollbacks=rollbacks))
-    short = replace(runner.find_experiment("pod-kill")[0], fault=fault.id, target="file")
+    short = replace(runner.find_experiment("pod-kill")[0], fault=fault.id, variant="file")
     result = run(short, replace(settings, accept_outage=True), fault)
     assert [(check.verdict, check.affects_verdict) for check in result.checks if check.name == "chaos-toolkit"] == [
         (verdict, True)

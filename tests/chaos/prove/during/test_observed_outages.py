@@ -28,7 +28,7 @@ from evenkeel.chaos.experiment.conclusion.disruptions import (
 from evenkeel.chaos.history.cluster_history import ClusterHistory, Seen
 from evenkeel.chaos.history.fault_times import FaultTimes, WallClock
 from evenkeel.chaos.history.history import History
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Result
 from evenkeel.kube.objects.cluster import Node
@@ -39,7 +39,7 @@ from evenkeel.report import origin, wording
 from evenkeel.report.writer import RunWriter
 
 INTERVAL_S = 0.1
-TARGET = Target(
+TARGET = Probe(
     name="app shop/web",
     url="http://shop.example",
     kind="app",

@@ -9,10 +9,10 @@ import pytest
 
 from evenkeel.chaos.checks.series import OutageSeries
 from evenkeel.chaos.clients.probes.merging import Merger, Witness
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import ProbeOutcome, ProbeRecording, Sample
 
-TARGET = Target(name="service shop/web", url="http://10.0.0.1", interval_s=0.1)
+TARGET = Probe(name="service shop/web", url="http://10.0.0.1", interval_s=0.1)
 Pod = tuple[Witness, ProbeRecording]
 
 
@@ -25,7 +25,7 @@ def pod(start: float, end: float, fails: Callable[[float], bool] = lambda at: Fa
     witness = Witness()
     if lost:
         witness.doubt(end, end + 10)
-    return witness, ProbeRecording(targets=[TARGET], samples={TARGET.name: samples})
+    return witness, ProbeRecording(probes=[TARGET], samples={TARGET.name: samples})
 
 
 def merged(*pods: Pod) -> OutageSeries:

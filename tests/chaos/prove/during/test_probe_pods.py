@@ -21,7 +21,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment.observation import pod_placements
 from evenkeel.chaos.history import sample
 from evenkeel.chaos.history.cluster_history import NodeState
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.safety import safety_session
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.rest import Rest
@@ -37,7 +37,7 @@ class Rig:
     context: ExperimentContext
     path: Path
     stack: ExitStack
-    target: Target
+    target: Probe
     nodes: dict[str, NodeState]
 
     def running(self) -> dict[str, str]:
@@ -67,11 +67,11 @@ def rig(api: FakeApi, kubelet: FakeKubelet, state: Path, tmp_path: Path) -> Iter
     nodes = {node["metadata"]["name"]: NodeState(False, True) for node in api.list_objects("/api/v1/nodes")}
     cluster = KubeconfigCluster.open(api.kubeconfig(tmp_path), "fake")
     # A connect succeeds also while the fake API responds with errors.
-    target = Target(name="web", url=api.url.replace("http", "tcp"), interval_s=0.1, from_profile=True)
+    probe = Probe(name="web", url=api.url.replace("http", "tcp"), interval_s=0.1, from_profile=True)
     context = ExperimentContext(cluster, Rest.for_cluster(cluster), ())
     with ExitStack() as stack:
         stack.callback(safety_session.end, cluster)
-        yield Rig(api, context, tmp_path / "samples", stack, target, nodes)
+        yield Rig(api, context, tmp_path / "samples", stack, probe, nodes)
         api.down = False
     assert not [path for path in api.objects if "/namespaces/evenkeel" in path]
 

@@ -18,13 +18,13 @@ from evenkeel.artifacts.tools import ArtifactError, Progress
 from evenkeel.chaos.clients.prober import grpc, http
 from evenkeel.chaos.clients.prober.inside import build
 from evenkeel.chaos.clients.prober.transport import parse_address
-from evenkeel.chaos.history.probe_target import Target
+from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import Content, ProbeOutcome, Sample
 
 INTERVAL_S = 0.1  # between log lines, and the minimum between probes; as in prober.c
 MAX_EXPECTED_BYTES = 255
 MAX_REQUEST_BYTES = 1 << 16
-MAX_TARGETS = 64  # for one prober process
+MAX_PROBES = 64  # for one prober process
 RESOLV_CONF = "/etc/resolv.conf"
 REQUESTS_FILE = "/evenkeel-requests/requests"
 FORMAT = "evenkeel-inside/1"
@@ -78,28 +78,28 @@ def _compile(architecture: str, directory: Path, progress: Progress) -> None:
 
 
 def arguments(
-    key: str, lasts_s: float, targets: Sequence[Target], resolver: str = RESOLV_CONF, requests: str = REQUESTS_FILE
+    key: str, lasts_s: float, probes: Sequence[Probe], resolver: str = RESOLV_CONF, requests: str = REQUESTS_FILE
 ) -> list[str]:
     """Return the program's arguments, which hold no part of a request. `key` identifies its log.
 
-    URLs begin with http, grpc, tcp or dns. `requests` is the path of a file with the `request_entry` of each target.
+    URLs begin with http, grpc, tcp or dns. `requests` is the path of a file with the `request_entry` of each probe.
     """
     argv = [key, str(round(lasts_s)), resolver, requests]
-    for target in targets:
-        url = urlsplit(target.url)
-        # A DNS target has the expected address in place of a port.
-        argv += [url.scheme, url.hostname or "", target.expect if url.scheme == "dns" else str(url.port)]
+    for probe in probes:
+        url = urlsplit(probe.url)
+        # A DNS probe has the expected address in place of a port.
+        argv += [url.scheme, url.hostname or "", probe.expect if url.scheme == "dns" else str(url.port)]
     return argv
 
 
-def request_entry(target: Target) -> bytes:
-    """Return the target's part of the requests file. It holds headers and body, so it may be a secret.
+def request_entry(probe: Probe) -> bytes:
+    """Return the probe's part of the requests file. It holds headers and body, so it may be a secret.
 
     Raises:
-        ValueError: The program can't send the request or check the response as the target defines them.
+        ValueError: The program can't send the request or check the response as the probe defines them.
     """
-    request = b"" if target.url.startswith("dns:") else _encode_request(target)
-    expected = target.expect.encode()
+    request = b"" if probe.url.startswith("dns:") else _encode_request(probe)
+    expected = probe.expect.encode()
     if len(expected) > MAX_EXPECTED_BYTES:
         raise ValueError(
             f"the in-cluster prober supports an expected text of at most {MAX_EXPECTED_BYTES} bytes; shorten it"
@@ -109,12 +109,12 @@ def request_entry(target: Target) -> bytes:
             f"the in-cluster prober supports requests of at most {MAX_REQUEST_BYTES} bytes; "
             "shorten the probe's headers or body"
         )
-    interval = round(target.interval_s * 1e6)
-    timeout = round(target.timeout_s * 1e6)
-    is_http = target.protocol == "http"
-    reuse = is_http and target.reuse
-    cookie_offset = _cookie_offset(request) if is_http and target.cookies else 0
-    fields = (interval, timeout, *target.good_status, len(request), len(expected), reuse, cookie_offset)
+    interval = round(probe.interval_s * 1e6)
+    timeout = round(probe.timeout_s * 1e6)
+    is_http = probe.protocol == "http"
+    reuse = is_http and probe.reuse
+    cookie_offset = _cookie_offset(request) if is_http and probe.cookies else 0
+    fields = (interval, timeout, *probe.good_status, len(request), len(expected), reuse, cookie_offset)
     return b"%d %d %d %d %d %d %d %d\n" % fields + request + expected
 
 
@@ -124,13 +124,13 @@ def _cookie_offset(request: bytes) -> int:
     return 0 if b"\r\ncookie:" in head.lower() else len(head) + len(b"\r\n")
 
 
-def _encode_request(target: Target) -> bytes:
-    address = parse_address(target.url)
+def _encode_request(probe: Probe) -> bytes:
+    address = parse_address(probe.url)
     if address.protocol == "grpc":
-        return grpc.start_health_check(target, address).data_to_send()
+        return grpc.start_health_check(probe, address).data_to_send()
     if address.protocol == "http":
-        return http.encode(h11.Connection(h11.CLIENT), target, address, target.body.encode())
-    return target.body.encode()
+        return http.encode(h11.Connection(h11.CLIENT), probe, address, probe.body.encode())
+    return probe.body.encode()
 
 
 class LogError(Exception):
@@ -145,8 +145,8 @@ class LogLine(msgspec.Struct, frozen=True):
     samples: list[Sample]
 
 
-def parse_log(text: str, key: str, targets: Sequence[Target]) -> list[LogLine]:
-    """Parse the complete lines of the log of a prober of `targets`, or of its tail.
+def parse_log(text: str, key: str, requests: Sequence[Probe]) -> list[LogLine]:
+    """Parse the complete lines of the log of a prober of `requests`, or of its tail.
 
     Truncated and garbled lines are skipped, so their probes count as not sent.
 
@@ -166,7 +166,7 @@ def parse_log(text: str, key: str, targets: Sequence[Target]) -> list[LogLine]:
         elif first_field.isdigit():
             written, *probes = rest.split(" ")
             try:
-                samples = [_parse_sample(probe, targets) for probe in probes]
+                samples = [_parse_sample(probe, requests) for probe in probes]
                 lines.append(LogLine(int(first_field), int(written) / 1e6, samples))
             except (ValueError, IndexError):
                 continue
@@ -175,7 +175,7 @@ def parse_log(text: str, key: str, targets: Sequence[Target]) -> list[LogLine]:
     return lines
 
 
-def _parse_sample(probe: str, targets: Sequence[Target]) -> Sample:
-    target, seq, outcome, status, due, sent, ended, content = map(int, probe.split(","))
+def _parse_sample(probe: str, probes: Sequence[Probe]) -> Sample:
+    index, seq, outcome, status, due, sent, ended, content = map(int, probe.split(","))
     times = due / 1e6, sent / 1e6, ended / 1e6
-    return Sample.of(targets[target].name, seq, *times, ProbeOutcome(outcome), status, Content(content))
+    return Sample.of(probes[index].name, seq, *times, ProbeOutcome(outcome), status, Content(content))

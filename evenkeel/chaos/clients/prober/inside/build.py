@@ -22,7 +22,7 @@ COMPILER_LOCK = Path(__file__).with_name("compiler.lock")
 ZIG_VERSION = "0.17.0"  # compiler.lock and pyproject.toml pin the `ziglang` package to the same version
 COMPILER_FLAGS = ("-std=c11", "-Os", "-Wall", "-Wextra", "-Werror", "-static", "-s")
 COMPILER_TARGETS = {"amd64": "x86_64-linux-musl", "arm64": "aarch64-linux-musl"}
-"""The compiler's target for each value of a node's `status.nodeInfo.architecture`."""
+"""The compiler's probe for each value of a node's `status.nodeInfo.architecture`."""
 
 
 class BuildError(Exception):

@@ -1,4 +1,4 @@
-"""Finds the targets on which a fault tests a test the way that its estimate assumes.
+"""Finds the victims on which a fault tests a test the way that its estimate assumes.
 
 A test is one test of the plan: a kind of fault for one service, or for one of its dependencies.
 """
@@ -11,18 +11,18 @@ from evenkeel.base.result.matrix import Cell, Effect, Scenario
 from evenkeel.base.result.measurement import estimate_for_target, is_worst_case
 from evenkeel.base.result.plan import PlannedTest, Stage
 from evenkeel.chaos.context.application import TEMPLATE_KINDS
-from evenkeel.chaos.prove.plan.model import Application, Service, hits_nodes, own_target
+from evenkeel.chaos.prove.plan.model import Application, Service, hits_nodes, own_victim
 
 
 class UnsupportedError(Exception):
     """No fault can test the test. The message says why."""
 
 
-def targets_for(application: Application, test: PlannedTest) -> list[str]:
-    """Return the targets on which a fault would test `test`. A fault on any one of them is enough.
+def victims_for(application: Application, test: PlannedTest) -> list[str]:
+    """Return the victims on which a fault would test `test`. A fault on any one of them is enough.
 
-    For a fault on nodes, the targets are names of nodes or
-    zones. Any other fault has one target: the name of a service, or `caller=dependency`.
+    For a fault on nodes, the victims are names of nodes or
+    zones. Any other fault has one victim: the name of a service, or `caller=dependency`.
 
     Raises:
         UnsupportedError: There is none.
@@ -42,7 +42,7 @@ def targets_for(application: Application, test: PlannedTest) -> list[str]:
     if test.scenario is Scenario.ROLLOUT and service.kind not in TEMPLATE_KINDS:
         raise UnsupportedError(f"a {service.kind} has no pod template to change; test its update with `chaos.patched`")
     if not hits_nodes(test.kind):
-        return [own_target(test)]
+        return [own_victim(test)]
     if not service.row.probed_as:
         raise UnsupportedError("no Service selects its pods, so a fault on nodes would measure nothing of it")
     if (cell := application.cell(test)) is None:

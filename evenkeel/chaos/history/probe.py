@@ -12,12 +12,12 @@ from evenkeel.kube.tls import Tls
 
 ON_PORT = " on port "  # in the description of a request
 TIMEOUT_S = 1.0  # Kubernetes' own objective for mutating calls
-REFERENCE = "reference"  # a kind of target that no fault affects; if it fails, the measuring machine is at fault
-LONG_TIMEOUT = "long-timeout"  # a kind of target that repeats another one, to find out whether it hangs
-OBSERVED_ONLY_KINDS = (REFERENCE, "prometheus", LONG_TIMEOUT)  # kinds of targets without a recovery objective
+REFERENCE = "reference"  # a kind of probe that no fault affects; if it fails, the measuring machine is at fault
+LONG_TIMEOUT = "long-timeout"  # a kind of probe that repeats another one, to find out whether it hangs
+OBSERVED_ONLY_KINDS = (REFERENCE, "prometheus", LONG_TIMEOUT)  # kinds of probes without a recovery objective
 
 
-class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+class Probe(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     """One URL that is probed on a fixed schedule.
 
     `tcp://host:port` only connects, unless there is a body to send or a text to expect. `grpc://host:port/service`
@@ -36,14 +36,14 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     # `{seq}` in the body becomes the probe's number, so that every write has a key of its own
     substitute_seq: bool = msgspec.field(default=True, name="numbered")
     reuse: bool = False  # False: a new connection for every probe
-    # The target is one browser session, which returns the cookies that it is given, unless `headers` has a Cookie.
+    # The probe is one browser session, which returns the cookies that it is given, unless `headers` has a Cookie.
     # Only the in-cluster prober does this, and only for HTTP; the outside prober ignores the field.
     cookies: bool = False
     interval_s: float = 0.05
     timeout_s: float = TIMEOUT_S  # a later response is a failure
     good_status: tuple[int, int] = (200, 299)
     expect: str = ""  # a successful response's body contains this text
-    application: str = ""  # the workload that responds, such as StatefulSet shop/db; empty: the fault's target
+    application: str = ""  # the workload that responds, such as StatefulSet shop/db; empty: the fault's victim
     service: str = ""  # NAMESPACE/NAME of the Service that leads there, if known
     probe: str = ""  # what is sent, for reports: "GET /healthz (readiness path)"
     functional: bool = False  # a real request that the user defined, as opposed to a check of reachability
@@ -91,7 +91,7 @@ class Target(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         return f"{self.method} {self.path}" + (f"{ON_PORT}{self.further_port}" if self.further_port else "")
 
     @property
-    def public(self) -> Target:
+    def public(self) -> Probe:
         """Return a copy that is safe to write to disk.
 
         It has no headers or bodies, and its URL has no user, password or query, because any of them may be a secret.
