@@ -31,7 +31,7 @@ from evenkeel.chaos.faults.files import execution
 from evenkeel.chaos.prove.judge import reproducers
 from evenkeel.chaos.prove.judge.confirmation import Weaknesses
 from evenkeel.chaos.prove.judge.findings import Findings
-from evenkeel.chaos.prove.judge.trial import Sighting
+from evenkeel.chaos.prove.judge.trial import Occurrence
 from evenkeel.chaos.prove.plan.model import Application
 from evenkeel.chaos.prove.run.output import OutputReader
 from evenkeel.cli.prove_runner import execute
@@ -185,9 +185,11 @@ def test_a_weakness_and_its_generated_test_quote_neither_a_check_nor_a_log(
     journey.stop()
     fields = {"work": {"buy": journey.settle(math.inf, 0)}, "output": output}
 
-    def with_test(application: Application, sighting: Sighting) -> Weakness:
-        test = reproducers.source(application, sighting, settings)
-        return replace(sighting.weakness, test_file=reproducers.file_name(application, sighting.weakness), test=test)
+    def with_test(application: Application, occurrence: Occurrence) -> Weakness:
+        test = reproducers.source(application, occurrence, settings)
+        return replace(
+            occurrence.weakness, test_file=reproducers.file_name(application, occurrence.weakness), test=test
+        )
 
     rehearsal = trials.Rehearsal(shop, findings=Findings(Weaknesses(with_test))).run(
         lambda fault: trials.trial(fault, trials.requests(WEB), trials.journey(), **fields)

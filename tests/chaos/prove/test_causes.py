@@ -41,8 +41,8 @@ REPLACED = [new_pod(WEB, 5), old_pod(WEB, deleted=5.1, exited=8)]
 
 def found(planned: PlannedFault, *sent: Requests, shop: Application = SHOP, **fields: Any) -> set[tuple[str, ...]]:
     recorded = trial(planned, *sent, **fields)
-    sightings = diagnose(recorded, shop)
-    return {tuple(filter(None, sighting.weakness.key)) for sighting in sightings}
+    occurrences = diagnose(recorded, shop)
+    return {tuple(filter(None, occurrence.weakness.key)) for occurrence in occurrences}
 
 
 def with_call(**fields: Any) -> Application:

@@ -308,7 +308,7 @@ def test_failures_that_a_longer_baseline_shows_too_are_not_confirmed() -> None:
     sent = requests(WEB, Failing(15, 15.5))
     run = Rehearsal(ALONE, ROLLOUT).run(shows(sent), time_for=1)
     assert [
-        sighting.is_faint for suspected in run.findings.weaknesses.suspected.values() for sighting in suspected
+        occurrence.is_faint for suspected in run.findings.weaknesses.suspected.values() for occurrence in suspected
     ] == [True]
     assert not run.run(shows(sent, noise={sent.name: 0.01})).findings.weaknesses.confirmed
 

@@ -262,8 +262,8 @@ def test_damage_that_shows_during_the_next_fault_is_traced_to_the_earlier_one() 
     late, earlier = LateDamage(running.repairer), fault(Scenario.ROLLOUT, API)
     late.note(SHOP, trial(earlier, healthy=-20), 0)
     after_kill(running)
-    [sighting] = late.sightings(SHOP)
-    assert (sighting.test, sighting.watch_s > 30) == (earlier.tests[0], True)
+    [occurrence] = late.occurrences(SHOP)
+    assert (occurrence.test, occurrence.watch_s > 30) == (earlier.tests[0], True)
 
 
 @pytest.mark.usefixtures("restarted")
@@ -280,14 +280,14 @@ def test_what_no_fault_has_disturbed_is_not_restarted(restarted: list[str]) -> N
     running, _ = executor(requests(API, Failing(10)), failing=[API])
     late = LateDamage(running.repairer)
     late.note(SHOP, trial(KILL, requests(API)), 0)
-    assert (list(late.sightings(SHOP)), restarted) == ([], [])
+    assert (list(late.occurrences(SHOP)), restarted) == ([], [])
 
 
 def test_what_fails_after_an_overload_is_neither_restarted_nor_suspected(restarted: list[str]) -> None:
     running, _ = executor(requests(API, Failing(10)), failing=[API])
     late = LateDamage(running.repairer)
     late.note(SHOP, trial(fault(Scenario.ROLLOUT, API), cpu_wait=1), 0)
-    assert (list(late.sightings(SHOP)), restarted) == ([], [])
+    assert (list(late.occurrences(SHOP)), restarted) == ([], [])
 
 
 @pytest.mark.usefixtures("restarted")

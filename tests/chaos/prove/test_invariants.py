@@ -105,9 +105,9 @@ def test_only_requests_that_outlast_a_silence_must_outlast_overlapping_calls(
 @pytest.mark.parametrize("kind", [Scenario.POD, Scenario.ROLLOUT, Stage.CRASH, Stage.PROCESS])
 def test_no_fault_on_a_dependency_may_restart_its_caller(kind: Scenario | Stage) -> None:
     pods = [old_pod(WEB, restarts=[4]), old_pod(DB, restarts=[2])]
-    [sighting] = diagnose(trial(fault(kind, DB), requests(WEB), pods=pods), SHOP)
-    assert sighting.weakness.key == (Kind.RESTARTS, WEB, DB)
-    assert f'chaos.restarts("deployment/{WEB}") == restarts' in reproducers.source(SHOP, sighting, Settings())
+    [occurrence] = diagnose(trial(fault(kind, DB), requests(WEB), pods=pods), SHOP)
+    assert occurrence.weakness.key == (Kind.RESTARTS, WEB, DB)
+    assert f'chaos.restarts("deployment/{WEB}") == restarts' in reproducers.source(SHOP, occurrence, Settings())
 
 
 @pytest.mark.parametrize(
@@ -287,8 +287,8 @@ def test_a_container_with_one_process_gets_only_a_crash() -> None:
 @pytest.mark.parametrize(("planned", "last"), [(LOST, "client.burst()"), (fault(Stage.CRASH, WEB), "fault.start()")])
 def test_a_generated_test_makes_the_calls_overlap_as_the_run_did(planned: PlannedFault, last: str) -> None:
     recorded = trial(planned, journey(), work={"buy": Settlement(19, 4, "")}, bursts=["buy"])
-    [sighting] = diagnose(recorded, SHOP)
-    tree = ast.parse(reproducers.source(SHOP, sighting, Settings()))
+    [occurrence] = diagnose(recorded, SHOP)
+    tree = ast.parse(reproducers.source(SHOP, occurrence, Settings()))
     statements = [ast.unparse(node) for node in ast.walk(tree) if isinstance(node, ast.Expr)]
     assert statements.index("client.burst()") <= statements.index(last)
 

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.plan import Stage, Weakness, WeaknessKind
 from evenkeel.chaos.clients.functions.settling import Settlement, settle
 from evenkeel.chaos.prove.judge.lost_work import Losses
-from evenkeel.chaos.prove.judge.trial import Sighting, Trial
+from evenkeel.chaos.prove.judge.trial import Occurrence, Trial
 from evenkeel.chaos.prove.plan.model import PlannedFault
 from tests.chaos.prove.applications import application, service
 from tests.chaos.prove.trials import Rehearsal, fault, journey, requests, trial
@@ -61,7 +61,7 @@ def test_an_accepted_weakness_of_the_caller_hides_no_other() -> None:
     [test] = fault(Stage.CRASH, QUEUE).tests
     losses = Losses()
     losses.add(
-        Sighting(weakness=weakness, test=test, requests=journey(), accepted_without=QUEUE)
+        Occurrence(weakness=weakness, test=test, requests=journey(), accepted_without=QUEUE)
         for weakness in (caller, dependency)
     )
     assert losses.explains(caller, dependency)

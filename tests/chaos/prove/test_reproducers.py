@@ -19,7 +19,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.prove.judge import reproducers
 from evenkeel.chaos.prove.judge.diagnosis import diagnose
-from evenkeel.chaos.prove.judge.trial import Requests, Sighting
+from evenkeel.chaos.prove.judge.trial import Occurrence, Requests
 from evenkeel.chaos.prove.plan.model import FaultKind
 from evenkeel.chaos.prove.plan.scenarios import PAUSE_S, PROCEDURES, Hits
 from evenkeel.cli import run
@@ -38,7 +38,7 @@ EVIDENCE = "39 of 142 requests GET / (kept alive) failed (status 503), until 9 s
 def source(kind: WeaknessKind, of: FaultKind, evidence: str = EVIDENCE, **fields: Any) -> str:
     [test] = fault(of, f"{WEB}>{DB}" if PROCEDURES[of].hits in (Hits.CALL, Hits.DEPENDENCY) else WEB).tests
     weakness = Weakness(kind, WEB, test.dependency, evidence)
-    return reproducers.source(SHOP, Sighting(weakness=weakness, test=test, **fields), Settings(context="kind"))
+    return reproducers.source(SHOP, Occurrence(weakness=weakness, test=test, **fields), Settings(context="kind"))
 
 
 def calls_of_chaos(tree: ast.AST) -> list[tuple[str, ast.Call]]:
@@ -123,8 +123,8 @@ def test_a_few_successes_do_not_pass_the_test_of_one_bad_replica(is_flapping: bo
 
 def test_a_silence_lasts_well_beyond_the_time_that_it_took_to_harm_a_pod() -> None:
     silence = trial(fault(Stage.SILENT, f"{WEB}>{DB}"), PAGE, pods=[old_pod(WEB, unready=[24])])
-    [sighting] = diagnose(silence, SHOP)
-    assert "time.sleep(max(36, probes_s + 3))" in reproducers.source(SHOP, sighting, Settings())
+    [occurrence] = diagnose(silence, SHOP)
+    assert "time.sleep(max(36, probes_s + 3))" in reproducers.source(SHOP, occurrence, Settings())
 
 
 @pytest.mark.parametrize("of", [Stage.SILENT, Stage.SLOW, Stage.DNS, Stage.GONE])
@@ -177,11 +177,11 @@ def test_the_command_for_an_environment_creates_a_cluster_and_runs_only_that_tes
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     weakness = Weakness(WeaknessKind.CUT_AT_SHUTDOWN, WEB, "", EVIDENCE)
-    sighting = Sighting(weakness=weakness, test=fault(Scenario.ROLLOUT, WEB).tests[0], requests=PAGE)
+    occurrence = Occurrence(weakness=weakness, test=fault(Scenario.ROLLOUT, WEB).tests[0], requests=PAGE)
     settings = Settings(cluster="kind", context="kind-evenkeel", environment="staging", run_directory=str(tmp_path))
     file = tmp_path / reproducers.file_name(SHOP, weakness)
     file.parent.mkdir()
-    file.write_text(reproducers.source(SHOP, sighting, settings))
+    file.write_text(reproducers.source(SHOP, occurrence, settings))
     command = str(ast.get_docstring(ast.parse(file.read_text()))).splitlines()[-1]
     monkeypatch.setattr("evenkeel.cli.environment_run.execute", execute := Mock(return_value=0))
     assert CliRunner().invoke(run.app, shlex.split(command, comments=True)[2:]).exit_code == 0

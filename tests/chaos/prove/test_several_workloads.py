@@ -36,8 +36,8 @@ def rehearse(kind: Scenario, *defective: str) -> Rehearsal:
         pods = [old_pod("shop/web"), new_pod("shop/web", 8)]
         return trial(planned, requests("shop/web", *failing, application=STABLE), pods=pods)
 
-    def complete(shop, sighting) -> Weakness:
-        return structs.replace(sighting.weakness, test=reproducers.source(shop, sighting, Settings(profile="kind")))
+    def complete(shop, occurrence) -> Weakness:
+        return structs.replace(occurrence.weakness, test=reproducers.source(shop, occurrence, Settings(profile="kind")))
 
     return Rehearsal(application(with_canary(cell(kind))), kind, findings=Findings(Weaknesses(complete))).run(record)
 

@@ -1,7 +1,7 @@
 """Finds advice: design choices that a fault has revealed, but that harm no request beyond the fault itself.
 
-A `trial` is the record of one fault, and a `scene` is its part about one service. A sighting is a weakness or advice as
-one fault has shown it. A silence is the fault that drops a service's calls to one dependency.
+A `trial` is the record of one fault, and a `scene` is its part about one service. An occurrence is a weakness or advice
+as one fault has shown it. A silence is the fault that drops a service's calls to one dependency.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from evenkeel.chaos.history.pod_lives import PodLife
 from evenkeel.chaos.history.sample import ERRORS, ProbeOutcome
 from evenkeel.chaos.prove.judge import needs
 from evenkeel.chaos.prove.judge.scene import Scene, summary
-from evenkeel.chaos.prove.judge.trial import Sighting, Trial
+from evenkeel.chaos.prove.judge.trial import Occurrence, Trial
 from evenkeel.chaos.prove.plan.durations import PROPAGATION_S
 from evenkeel.chaos.prove.plan.model import Application, ServiceCall
 from evenkeel.report.wording import count
@@ -23,7 +23,7 @@ from evenkeel.report.wording import count
 SLOW_START = 2  # a pod that needs over this many times its usual start counts as unable to start
 
 
-def of_scene(scene: Scene, violations: Collection[Sighting]) -> Iterator[Sighting]:
+def of_scene(scene: Scene, violations: Collection[Occurrence]) -> Iterator[Occurrence]:
     """Yield the advice for a scene. `violations` are the violations of invariants that were found in the scene."""
     if scene.trial.fault.kind is Stage.AWAY_AT_START:
         yield from _coupled_start(scene)
@@ -33,7 +33,7 @@ def of_scene(scene: Scene, violations: Collection[Sighting]) -> Iterator[Sightin
             yield from _undeclared_dependency(scene)
 
 
-def _long_timeout(scene: Scene) -> Iterator[Sighting]:
+def _long_timeout(scene: Scene) -> Iterator[Occurrence]:
     """Yield advice if requests hung during a silence, which means that the caller's timeout is long or missing."""
     trial, caller = scene.trial, scene.service
     # If the caller gets no real requests, a hang shows only in the services that call the caller.
@@ -44,16 +44,16 @@ def _long_timeout(scene: Scene) -> Iterator[Sighting]:
     until = scene.first_trouble(caller) - PROPAGATION_S
     if requests := next(filter(None, (needs.hanging(trial, witness, until) for witness in witnesses)), None):
         evidence = f"{requests.label} got no response within {HANG_S:g} s"
-        yield scene.sighting(None, Kind.MISSING_TIMEOUT, evidence, requests, error=ERRORS[ProbeOutcome.TIMEOUT])
+        yield scene.occurrence(None, Kind.MISSING_TIMEOUT, evidence, requests, error=ERRORS[ProbeOutcome.TIMEOUT])
 
 
-def _undeclared_dependency(scene: Scene) -> Iterator[Sighting]:
+def _undeclared_dependency(scene: Scene) -> Iterator[Occurrence]:
     """Yield advice if requests failed without a dependency that the service was not expected to need."""
     if not scene.application.call(scene.test).expected and (requests := needs.needing(scene)):
-        yield scene.sighting(None, Kind.HIDDEN_DEPENDENCY, summary(scene.trial, requests), requests)
+        yield scene.occurrence(None, Kind.HIDDEN_DEPENDENCY, summary(scene.trial, requests), requests)
 
 
-def _coupled_start(scene: Scene) -> Iterator[Sighting]:
+def _coupled_start(scene: Scene) -> Iterator[Occurrence]:
     """Yield advice if a new pod could not start without a dependency, although running pods serve without it.
 
     `call.serves` names a request that running pods have served without the dependency. `trial.lifted` is when the
@@ -73,7 +73,7 @@ def _coupled_start(scene: Scene) -> Iterator[Sighting]:
         f"a new pod {how} in {trial.lifted - pod.created:.0f} s, and started once the dependency was back; "
         f"running pods serve {call.serves} without it"
     )
-    yield scene.sighting(None, Kind.COUPLED_START, evidence)
+    yield scene.occurrence(None, Kind.COUPLED_START, evidence)
 
 
 def started_without(trial: Trial, application: Application, call: ServiceCall) -> list[PodLife]:

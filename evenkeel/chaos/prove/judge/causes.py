@@ -1,8 +1,8 @@
 """Names the cause of a violation if the evidence rules out the others. No cause adds or removes a violation.
 
-A violation is a `Sighting`: a broken invariant as one fault has shown it. The `scene` is the record of that fault for
-one service. A `Requests` object is one client with its calls. A silence is the fault that drops a service's calls to
-one dependency, and then refuses them for its last seconds.
+A violation is an `Occurrence`: a broken invariant as one fault has shown it. The `scene` is the record of that fault
+for one service. A `Requests` object is one client with its calls. A silence is the fault that drops a service's calls
+to one dependency, and then refuses them for its last seconds.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from evenkeel.chaos.history.sample import ERRORS, ProbeOutcome
 from evenkeel.chaos.prove.judge import invariants, needs
 from evenkeel.chaos.prove.judge.replacement import Replacement
 from evenkeel.chaos.prove.judge.scene import Scene, summary
-from evenkeel.chaos.prove.judge.trial import MIN_CALLS, Requests, Sighting, mostly
+from evenkeel.chaos.prove.judge.trial import MIN_CALLS, Occurrence, Requests, mostly
 from evenkeel.chaos.prove.plan.durations import PROPAGATION_S
 from evenkeel.report.wording import count
 
@@ -36,10 +36,10 @@ class Cause(NamedTuple):
     requests: Requests | None = None
 
 
-def explain(scene: Scene, violation: Sighting) -> Sighting:
+def explain(scene: Scene, violation: Occurrence) -> Occurrence:
     """Return the violation with the kind and evidence of its cause, or unchanged if no cause is found.
 
-    If the cause has a client of its own, the sighting is built again for that client. For a missing timeout, its
+    If the cause has a client of its own, the occurrence is built again for that client. For a missing timeout, its
     `error` is then the timeout, which the generated test looks for.
     """
     weakness = violation.weakness
@@ -50,11 +50,11 @@ def explain(scene: Scene, violation: Sighting) -> Sighting:
     if cause.requests is None:
         return replace(violation, weakness=structs.replace(weakness, kind=cause.kind, evidence=cause.evidence))
     blamed = weakness.service, weakness.dependency
-    sighting = scene.sighting(weakness.invariant, cause.kind, cause.evidence, cause.requests, blamed)
-    return replace(sighting, error=ERRORS[ProbeOutcome.TIMEOUT]) if cause.kind is Kind.MISSING_TIMEOUT else sighting
+    occurrence = scene.occurrence(weakness.invariant, cause.kind, cause.evidence, cause.requests, blamed)
+    return replace(occurrence, error=ERRORS[ProbeOutcome.TIMEOUT]) if cause.kind is Kind.MISSING_TIMEOUT else occurrence
 
 
-def _of_failed_requests(scene: Scene, _: Sighting) -> Cause | None:
+def _of_failed_requests(scene: Scene, _: Occurrence) -> Cause | None:
     """Return why requests failed while pods were replaced, or None if the timing fits no known cause.
 
     The causes are tried in this order: a new pod was Ready before it could serve, a starting pod disturbed the running
@@ -80,7 +80,7 @@ def _of_failed_requests(scene: Scene, _: Sighting) -> Cause | None:
     return None
 
 
-def _of_restarts(scene: Scene, violation: Sighting) -> Cause | None:
+def _of_restarts(scene: Scene, violation: Occurrence) -> Cause | None:
     """Return the liveness probe as the cause of container restarts, if it has killed any of the pods."""
     pods = scene.trial.pods_of(violation.weakness.service)
     killed = sum(bool(scene.trial.liveness_kills.get(pod.uid)) for pod in pods)
@@ -88,7 +88,7 @@ def _of_restarts(scene: Scene, violation: Sighting) -> Cause | None:
     return Cause(Kind.COUPLED_LIVENESS, evidence) if killed else None
 
 
-def _of_harm_to_independent_requests(scene: Scene, _: Sighting) -> Cause | None:
+def _of_harm_to_independent_requests(scene: Scene, _: Occurrence) -> Cause | None:
     """Return why a silence harmed requests that don't need the dependency: a missing timeout or a slow fallback.
 
     Only the first seconds of the silence are used. A later request may be slow because it waits behind other requests.
@@ -105,7 +105,7 @@ def _of_harm_to_independent_requests(scene: Scene, _: Sighting) -> Cause | None:
     return None
 
 
-def _of_lasting_failure(scene: Scene, violation: Sighting) -> Cause | None:
+def _of_lasting_failure(scene: Scene, violation: Occurrence) -> Cause | None:
     """Return a missing timeout as the cause of a failure to recover, if requests hung on dead connections.
 
     A connection is dead if its peer has vanished without closing it, or if a response on it was lost. Only a timeout
@@ -118,7 +118,7 @@ def _of_lasting_failure(scene: Scene, violation: Sighting) -> Cause | None:
     return Cause(Kind.MISSING_TIMEOUT, evidence) if unanswered else None
 
 
-_BY_SYMPTOM: Mapping[tuple[Invariant | None, Kind], Callable[[Scene, Sighting], Cause | None]] = {
+_BY_SYMPTOM: Mapping[tuple[Invariant | None, Kind], Callable[[Scene, Occurrence], Cause | None]] = {
     (Invariant.AVAILABILITY, Kind.FAILED_REQUESTS): _of_failed_requests,
     (Invariant.ISOLATION, Kind.RESTARTS): _of_restarts,
     (Invariant.ISOLATION, Kind.NOT_ISOLATED): _of_harm_to_independent_requests,

@@ -1,7 +1,7 @@
-"""Decides when a sighting counts as a weakness: usually once its fault has been repeated, and has shown it again.
+"""Decides when an occurrence counts as a weakness: usually once its fault has been repeated, and has shown it again.
 
-A sighting is a weakness as one fault has shown it. A shared fault hits several
-victims at once, and a sighting's `rivals` are those other victims that may have caused it.
+A shared fault hits several
+victims at once, and an occurrence's `rivals` are those other victims that may have caused it.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.plan import ADVICE, Invariant, PlannedTest, Untested, Weakness, WeaknessKind
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.prove.judge.lost_work import Losses
-from evenkeel.chaos.prove.judge.trial import Sighting
+from evenkeel.chaos.prove.judge.trial import Occurrence
 from evenkeel.chaos.prove.plan.model import Application, own_victim
 from evenkeel.chaos.prove.plan.scenarios import DNS, NODE
 from evenkeel.chaos.result import PASS, UNKNOWN, Verdict
@@ -37,12 +37,13 @@ _CAUSES_WITH_SYMPTOMS = {
 class Weaknesses:
     """The confirmed and the suspected weaknesses of a run so far.
 
-    `complete` is called when a sighting is confirmed. It returns the weakness to record, usually with a generated test.
+    `complete` is called when an occurrence is confirmed. It returns the weakness to record, usually with a generated
+    test.
     """
 
-    complete: Callable[[Application, Sighting], Weakness] = lambda _, sighting: sighting.weakness
+    complete: Callable[[Application, Occurrence], Weakness] = lambda _, occurrence: occurrence.weakness
     confirmed: list[Weakness] = field(default_factory=list)
-    suspected: dict[PlannedTest, list[Sighting]] = field(default_factory=dict)  # their faults are to be repeated
+    suspected: dict[PlannedTest, list[Occurrence]] = field(default_factory=dict)  # their faults are to be repeated
     alone: set[PlannedTest] = field(default_factory=set)  # tests that must not share a fault with other victims
     losses: Losses = field(default_factory=Losses)
     _unconfirmed: list[Weakness] = field(default_factory=list)
@@ -61,9 +62,9 @@ class Weaknesses:
         """
         reasons = {omitted.test: omitted.reason for omitted in untested}
         waiting = [
-            replace(sighting.weakness, doubt=f"it was not repeated: {reasons.get(test, 'the run ended')}")
-            for test, sightings in self.suspected.items()
-            for sighting in sightings
+            replace(occurrence.weakness, doubt=f"it was not repeated: {reasons.get(test, 'the run ended')}")
+            for test, occurrences in self.suspected.items()
+            for occurrence in occurrences
         ]
         return [
             weakness
@@ -80,44 +81,46 @@ class Weaknesses:
         """Return the confirmed weakness that is the same as this one."""
         return next((confirmed for confirmed in self.confirmed if _is_same(confirmed, weakness)), None)
 
-    def add(self, application: Application, sighting: Sighting, *, latest: int, may_repeat: bool) -> None:
-        """Record a sighting: merge it into a known weakness, confirm it, or ask for its fault to be repeated alone.
+    def add(self, application: Application, occurrence: Occurrence, *, latest: int, may_repeat: bool) -> None:
+        """Record an occurrence: merge it into a known weakness, confirm it, or ask for its fault to be repeated alone.
 
-        A sighting is a weakness as one fault has shown it. It is confirmed at once if no restart has cured its damage,
+        It is confirmed at once if no restart has cured its damage,
         if it needs no repetition and no other victim of the same fault (its `rivals`) may be to blame, if the user has
         accepted it, or if an earlier fault did the same lasting damage.
 
-        `latest` is the index of the latest fault. If the sighting needs a repetition and `may_repeat` is false, the
-        sighting stays unconfirmed.
+        `latest` is the index of the latest fault. If the occurrence needs a repetition and `may_repeat` is false, the
+        occurrence stays unconfirmed.
         """
-        sighting = with_acceptance(application, _with_experiments(sighting, sighting.weakness.experiments or [latest]))
-        weakness = sighting.weakness
+        occurrence = with_acceptance(
+            application, _with_experiments(occurrence, occurrence.weakness.experiments or [latest])
+        )
+        weakness = occurrence.weakness
         if known := self.known(weakness):
             known.experiments[:] = sorted({*known.experiments, *weakness.experiments})
             for scenario, seconds in weakness.outages.items():
                 if weakness.outage_s(scenario) >= known.outage_s(scenario):
                     known.outages[scenario] = seconds
         elif weakness.is_incurable:
-            self._confirm_incurable(application, sighting)
-        elif _needs_no_repetition(sighting) and not sighting.rivals:
-            self._confirm(application, sighting)
+            self._confirm_incurable(application, occurrence)
+        elif _needs_no_repetition(occurrence) and not occurrence.rivals:
+            self._confirm(application, occurrence)
         elif weakness.is_excused:
             # The user already knows this weakness. A repetition that missed it would only make the result uncertain.
-            self._confirm(application, sighting)
-        elif earlier := self._earlier_damage(sighting):
-            self._confirm(application, _as_intermittent(sighting, earlier))
+            self._confirm(application, occurrence)
+        elif earlier := self._earlier_damage(occurrence):
+            self._confirm(application, _as_intermittent(occurrence, earlier))
         elif may_repeat:
-            self.suspected.setdefault(sighting.test, []).append(sighting)
-            self.alone.add(sighting.test)
+            self.suspected.setdefault(occurrence.test, []).append(occurrence)
+            self.alone.add(occurrence.test)
         else:
             self._unconfirmed.append(replace(weakness, doubt="only the last repetition showed it"))
 
     def compare_repetition(
-        self, application: Application, test: PlannedTest, seen: Sequence[Sighting], omission: Untested | None
+        self, application: Application, test: PlannedTest, seen: Sequence[Occurrence], omission: Untested | None
     ) -> list[Verdict]:
-        """Compare the suspected weaknesses of a test with the sightings (`seen`) of its repeated fault.
+        """Compare the suspected weaknesses of a test with the occurrences (`seen`) of its repeated fault.
 
-        A sighting is a weakness as one fault has shown it. A suspicion that is
+        A suspicion that is
         seen again is confirmed. The others are dropped. `omission` says why the repetition has not tested the test,
         if that is so.
 
@@ -127,7 +130,7 @@ class Weaknesses:
         """
         verdicts = []
         for earlier in self.suspected.pop(test, []):
-            again = next((sighting for sighting in seen if _is_same(sighting.weakness, earlier.weakness)), None)
+            again = next((occurrence for occurrence in seen if _is_same(occurrence.weakness, earlier.weakness)), None)
             if again is None and omission is None and self._rival_may_explain(earlier, is_clear=not seen):
                 continue
             if again is None:
@@ -136,7 +139,7 @@ class Weaknesses:
                 verdicts.append(UNKNOWN if self.known(earlier.weakness) is None else PASS)
             elif self.known(earlier.weakness) is None:
                 is_symptom = (earlier.weakness.kind, again.weakness.kind) in _CAUSES_WITH_SYMPTOMS
-                # Keep the earlier sighting if it named the cause, and the repetition showed only the symptom.
+                # Keep the earlier occurrence if it named the cause, and the repetition showed only the symptom.
                 best = earlier if is_symptom and not earlier.rivals else again
                 best = dataclasses.replace(best, watch_s=earlier.watch_s, hold_s=max(earlier.hold_s, again.hold_s))
                 self._confirm(application, _with_experiments(best, earlier.weakness.experiments))
@@ -144,44 +147,44 @@ class Weaknesses:
 
     def give_up(self, test: PlannedTest, doubt: str) -> None:
         """Leave the suspicions about a test unconfirmed, because its fault can't be repeated."""
-        self._unconfirmed += [replace(sighting.weakness, doubt=doubt) for sighting in self.suspected.pop(test, [])]
+        self._unconfirmed += [replace(occurrence.weakness, doubt=doubt) for occurrence in self.suspected.pop(test, [])]
 
-    def _earlier_damage(self, sighting: Sighting) -> Weakness | None:
+    def _earlier_damage(self, occurrence: Occurrence) -> Weakness | None:
         """Return the same lasting damage from an earlier fault, whose own repetition did not confirm it.
 
         Failed requests are not confirmed in this way, because two shared faults may each have slowed the cluster down.
         """
-        if sighting.rivals or sighting.weakness.invariant not in (Invariant.RECOVERY, Invariant.INTEGRITY):
+        if occurrence.rivals or occurrence.weakness.invariant not in (Invariant.RECOVERY, Invariant.INTEGRITY):
             return None
-        return next((earlier for earlier in self._unconfirmed if _is_same(earlier, sighting.weakness)), None)
+        return next((earlier for earlier in self._unconfirmed if _is_same(earlier, occurrence.weakness)), None)
 
-    def _confirm(self, application: Application, sighting: Sighting) -> None:
-        """Record a sighting as a confirmed weakness."""
-        self.confirmed.append(self.complete(application, sighting))
-        if sighting.requests is not None and sighting.requests.is_users and not sighting.requests.entries:
+    def _confirm(self, application: Application, occurrence: Occurrence) -> None:
+        """Record an occurrence as a confirmed weakness."""
+        self.confirmed.append(self.complete(application, occurrence))
+        if occurrence.requests is not None and occurrence.requests.is_users and not occurrence.requests.entries:
             # The client is the user's own code, and it is unknown which services it calls. Its failures would put all
             # victims of a shared fault under suspicion. So later faults on the weak service, and on the victim that
             # showed the weakness, are not shared. A victim is a service or `caller=dependency`.
-            hit = sighting.weakness.service, own_victim(sighting.test)
+            hit = occurrence.weakness.service, own_victim(occurrence.test)
             self.alone |= {test for test in application.tests() if own_victim(test).partition("=")[0] in hit}
 
-    def _confirm_incurable(self, application: Application, sighting: Sighting) -> None:
+    def _confirm_incurable(self, application: Application, occurrence: Occurrence) -> None:
         """Confirm damage that no restart has cured.
 
         Its fault can't be repeated on a service that is still broken, so the evidence names every victim of that fault
         that may be the cause.
         """
-        if sighting.rivals:
-            rivals = join_truncated(sorted(rival.replace("=", " -> ") for rival in sighting.rivals))
-            text = f"{sighting.weakness.evidence}; the same fault also hit {rivals}, which may be the cause instead"
-            sighting = dataclasses.replace(sighting, weakness=replace(sighting.weakness, evidence=text))
-        self._confirm(application, sighting)
+        if occurrence.rivals:
+            rivals = join_truncated(sorted(rival.replace("=", " -> ") for rival in occurrence.rivals))
+            text = f"{occurrence.weakness.evidence}; the same fault also hit {rivals}, which may be the cause instead"
+            occurrence = dataclasses.replace(occurrence, weakness=replace(occurrence.weakness, evidence=text))
+        self._confirm(application, occurrence)
 
-    def _rival_may_explain(self, earlier: Sighting, *, is_clear: bool) -> bool:
-        """Return whether another victim of a shared fault may have caused a sighting that did not repeat.
+    def _rival_may_explain(self, earlier: Occurrence, *, is_clear: bool) -> bool:
+        """Return whether another victim of a shared fault may have caused an occurrence that did not repeat.
 
-        `is_clear` says that the sighting's own victim showed nothing when it was hit alone, which is remembered. Once
-        that is true of all victims of the fault, none of them explains the sighting.
+        `is_clear` says that the occurrence's own victim showed nothing when it was hit alone, which is remembered. Once
+        that is true of all victims of the fault, none of them explains the occurrence.
         """
         cleared = self._cleared[earlier.weakness.experiments[0]]
         # `cleared` has the victims of the original fault that have shown nothing when they were hit alone.
@@ -190,40 +193,40 @@ class Weaknesses:
         return bool(earlier.rivals) and not (is_clear and earlier.rivals <= cleared)
 
 
-def with_acceptance(application: Application, sighting: Sighting) -> Sighting:
-    """Return the sighting with the baseline entry or the policy that accepts its weakness, if there is one."""
-    weakness, labels = sighting.weakness, application.services[sighting.weakness.service].labels
+def with_acceptance(application: Application, occurrence: Occurrence) -> Occurrence:
+    """Return the occurrence with the baseline entry or the policy that accepts its weakness, if there is one."""
+    weakness, labels = occurrence.weakness, application.services[occurrence.weakness.service].labels
     accepted_by = weakness.accepted_by or application.acceptance.of_weakness(weakness, labels)
-    if sighting.is_advice and application.acceptance.accepts_advice:
+    if occurrence.is_advice and application.acceptance.accepts_advice:
         accepted_by = accepted_by or ADVICE
-    return dataclasses.replace(sighting, weakness=replace(weakness, accepted_by=accepted_by))
+    return dataclasses.replace(occurrence, weakness=replace(weakness, accepted_by=accepted_by))
 
 
-def _as_intermittent(sighting: Sighting, earlier: Weakness) -> Sighting:
-    """Return the sighting merged with an `earlier` one, and marked as not happening in every fault."""
+def _as_intermittent(occurrence: Occurrence, earlier: Weakness) -> Occurrence:
+    """Return the occurrence merged with an `earlier` one, and marked as not happening in every fault."""
     weakness = replace(
-        sighting.weakness,
-        experiments=sorted({*earlier.experiments, *sighting.weakness.experiments}),
-        evidence=f"{sighting.weakness.evidence}; it does not happen in every such fault",
+        occurrence.weakness,
+        experiments=sorted({*earlier.experiments, *occurrence.weakness.experiments}),
+        evidence=f"{occurrence.weakness.evidence}; it does not happen in every such fault",
     )
-    return dataclasses.replace(sighting, weakness=weakness, is_intermittent=True)
+    return dataclasses.replace(occurrence, weakness=weakness, is_intermittent=True)
 
 
-def _needs_no_repetition(sighting: Sighting) -> bool:
+def _needs_no_repetition(occurrence: Occurrence) -> bool:
     """Return whether one fault is enough: the estimate or the rollback agrees with it, or it is clear advice.
 
     A fault that had to be stopped is not repeated either.
     """
-    is_clear_advice = sighting.weakness.is_advice and not sighting.is_faint
-    return sighting.is_predicted or sighting.is_repeated or sighting.was_stopped or is_clear_advice
+    is_clear_advice = occurrence.weakness.is_advice and not occurrence.is_faint
+    return occurrence.is_predicted or occurrence.is_repeated or occurrence.was_stopped or is_clear_advice
 
 
-def _with_experiments(sighting: Sighting, indexes: Sequence[int]) -> Sighting:
-    return dataclasses.replace(sighting, weakness=replace(sighting.weakness, experiments=sorted(set(indexes))))
+def _with_experiments(occurrence: Occurrence, indexes: Sequence[int]) -> Occurrence:
+    return dataclasses.replace(occurrence, weakness=replace(occurrence.weakness, experiments=sorted(set(indexes))))
 
 
 def _is_same(first: Weakness, second: Weakness) -> bool:
-    """Return whether `second` is another sighting of the weakness `first`.
+    """Return whether `second` is another occurrence of the weakness `first`.
 
     They are the same if they break the same invariant in the same service, after the loss of the same dependency. Their
     kinds may differ: one fault may show a cause, such as `ready-too-early`, and another only its symptom.

@@ -3,7 +3,7 @@
 If many of these probes slow down, the cluster was overloaded, and the fault proves nothing. If the probes of one
 service fail, that service may have a hidden dependency on the fault's victim.
 
-A `trial` is the record of one fault, and a sighting is a weakness as that fault has shown it. A `Requests` object is
+A `trial` is the record of one fault, and an occurrence is a weakness as that fault has shown it. A `Requests` object is
 one client with its calls. The user's journeys and Locust requests (`is_users`) are never in the control group.
 """
 
@@ -16,7 +16,7 @@ from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks.starvation import MAX_CPU_WAIT
 from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge.scene import summary
-from evenkeel.chaos.prove.judge.trial import Requests, Sighting, Trial, outcome
+from evenkeel.chaos.prove.judge.trial import Occurrence, Requests, Trial, outcome
 from evenkeel.chaos.prove.plan.model import Application
 
 MAX_GAP_S = 1.0  # the longest time for which a prober may send nothing
@@ -74,10 +74,10 @@ def _has_slowed_down(trial: Trial, requests: Requests) -> bool:
     return sum(call.duration_s > slow_s or outcome(call) is ProbeOutcome.TIMEOUT for call in trial.calls(requests)) > 1
 
 
-def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
+def bystanders(trial: Trial, application: Application) -> Iterator[Occurrence]:
     """Yield a hidden dependency for each service that failed during the fault, but is not known to need its victim.
 
-    There is one sighting for each victim of the fault. The sighting is only advice if the service has recovered.
+    There is one occurrence for each victim of the fault. The occurrence is only advice if the service has recovered.
     """
     fault = trial.fault
     failed = {member.service: member for member in reversed(failed_members(trial, application)) if member.service}
@@ -90,7 +90,7 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Sighting]:
             # `origin` is the service that this victim disturbs directly, and is reported as the hidden dependency.
             [origin] = [victim] if victim in application.prerequisites else application.origins(fault, victim)
             workload = application.services[service].culprit
-            yield Sighting(
+            yield Occurrence(
                 weakness=Weakness(
                     WeaknessKind.HIDDEN_DEPENDENCY, service, origin, evidence, workload, invariant=invariant
                 ),
@@ -107,17 +107,17 @@ def failed_members(trial: Trial, application: Application) -> list[Requests]:
     return [requests for requests in members(trial, application) if trial.has_failed_often(requests)]
 
 
-def is_incurable(trial: Trial, application: Application, sighting: Sighting) -> bool:
-    """Return whether the sighting is damage that no restart has cured, while the control group kept working.
+def is_incurable(trial: Trial, application: Application, occurrence: Occurrence) -> bool:
+    """Return whether the occurrence is damage that no restart has cured, while the control group kept working.
 
     The damage must be requests that kept failing or lost work, in a service or journey that worked before the fault and
     still failed after all repairs. The control group must exist, and must not have failed during the fault or the
-    repairs. Such a sighting is confirmed at once, because its fault can't be repeated on a service that is still
+    repairs. Such an occurrence is confirmed at once, because its fault can't be repeated on a service that is still
     broken.
     """
-    requests = sighting.requests
-    broken = (requests.service or requests.name) if requests else sighting.weakness.service
-    is_lasting = sighting.lasts or sighting.weakness.invariant is Invariant.INTEGRITY
+    requests = occurrence.requests
+    broken = (requests.service or requests.name) if requests else occurrence.weakness.service
+    is_lasting = occurrence.lasts or occurrence.weakness.invariant is Invariant.INTEGRITY
     if not is_lasting or broken not in trial.incurable or broken in trial.unsteady:
         return False
     group = members(trial, application)

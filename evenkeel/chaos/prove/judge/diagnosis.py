@@ -1,6 +1,6 @@
-"""Finds the sightings in a trial. `invariants` finds the violations, and `causes` then names their reasons.
+"""Finds the occurrences in a trial. `invariants` finds the violations, and `causes` then names their reasons.
 
-A trial is the record of one fault, and a scene is its part about one disturbed service. A sighting is a weakness or
+A trial is the record of one fault, and a scene is its part about one disturbed service. An occurrence is a weakness or
 advice as one fault has shown it.
 """
 
@@ -8,20 +8,20 @@ from __future__ import annotations
 
 from evenkeel.chaos.prove.judge import advice, causes, control_group, invariants
 from evenkeel.chaos.prove.judge.scene import scenes
-from evenkeel.chaos.prove.judge.trial import Sighting, Trial
+from evenkeel.chaos.prove.judge.trial import Occurrence, Trial
 from evenkeel.chaos.prove.plan.model import Application
 
 
-def diagnose(trial: Trial, application: Application) -> list[Sighting]:
+def diagnose(trial: Trial, application: Application) -> list[Occurrence]:
     """Return the violations and the advice that a trial shows, without duplicates.
 
     Outages that exceed a limit of the policy are not included. `limits.exceeded` finds those.
     """
-    found: dict[object, Sighting] = {}
+    found: dict[object, Occurrence] = {}
     checks = [invariants.CHECKS[invariant] for invariant in trial.fault.procedure.invariants]
     for scene in scenes(trial, application):
         violations = [causes.explain(scene, violation) for check in checks for violation in check(scene)]
-        for sighting in (*violations, *advice.of_scene(scene, violations)):
-            found.setdefault((sighting.test, sighting.weakness.key), sighting)
+        for occurrence in (*violations, *advice.of_scene(scene, violations)):
+            found.setdefault((occurrence.test, occurrence.weakness.key), occurrence)
     # Bystanders are services that failed although they are not known to need the fault's victim.
     return [*found.values(), *control_group.bystanders(trial, application)]

@@ -27,7 +27,7 @@ from evenkeel.chaos.history.fault_times import WallClock
 from evenkeel.chaos.history.history import History, SavedCalls
 from evenkeel.chaos.prove.judge import coverage
 from evenkeel.chaos.prove.judge.limits import journey_limit_s
-from evenkeel.chaos.prove.judge.trial import Sighting, Trial
+from evenkeel.chaos.prove.judge.trial import Occurrence, Trial
 from evenkeel.chaos.prove.plan import durations
 from evenkeel.chaos.prove.plan.durations import CLIENT_STEADY_S
 from evenkeel.chaos.prove.plan.model import Application, PlannedFault
@@ -45,7 +45,7 @@ class PlanSection(Struct, frozen=True, kw_only=True, tag_field="of", tag="prove"
     inner: Sequence[History] = ()  # the blocks within the outermost
     trial: Trial | None = None  # None if the fault did not run to its end
     notes: Sequence[Check] = ()
-    late: Sequence[Sighting] = ()  # the damage of earlier faults that showed after this one
+    late: Sequence[Occurrence] = ()  # the damage of earlier faults that showed after this one
 
 
 def of_fault(

@@ -1,8 +1,7 @@
 """Collects what the faults of a run have shown, and what they have left untested.
 
-A `trial` is the record of one fault. A sighting is a weakness as one fault has
-shown it. A shared fault hits several victims at once. A silence is the fault that drops a service's calls to one
-dependency, and so shows which requests need it.
+A `trial` is the record of one fault. A shared fault hits several victims at once. A silence is the fault that drops a
+service's calls to one dependency, and so shows which requests need it.
 """
 
 from __future__ import annotations
@@ -51,7 +50,7 @@ from evenkeel.chaos.prove.judge.confirmation import Weaknesses, with_acceptance
 from evenkeel.chaos.prove.judge.diagnosis import diagnose
 from evenkeel.chaos.prove.judge.repetition import is_repeated_by_rollback
 from evenkeel.chaos.prove.judge.scene import Scene
-from evenkeel.chaos.prove.judge.trial import Sighting, Trial
+from evenkeel.chaos.prove.judge.trial import Occurrence, Trial
 from evenkeel.chaos.prove.plan.model import Application, PlannedFault, ServiceCall
 from evenkeel.chaos.prove.plan.scenarios import JUDGED_BY_SILENCE
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
@@ -170,7 +169,7 @@ class Findings:
         """Add the result of one fault: diagnose its trial, and update the weaknesses and the tested tests.
 
         The fault's trial is all that was recorded around it, or
-        None if it did not run to its end. The diagnosis yields sightings, which are weaknesses yet to be confirmed.
+        None if it did not run to its end. The diagnosis yields occurrences, which are weaknesses yet to be confirmed.
 
         `application` is the state before the fault, and `shown` is the fault's conclusion. If somebody else interfered
         or the cluster was overloaded, a bad result blames no service, and its tests usually get another fault.
@@ -196,17 +195,17 @@ class Findings:
         self._steady.update(requests.service for requests in trial.requests)
         rows = [service.row for service in application.services.values()]
         outcomes = comparison.compare(rows, fault.tests, result) if fault.scenario else []
-        sightings = diagnose(trial, application)
-        sightings += limits.exceeded(application, trial, outcomes, sightings)
-        sightings = [with_acceptance(application, sighting) for sighting in sightings]
-        sightings = _with_one_culprit([_with_support(application, trial, seen) for seen in sightings])
+        occurrences = diagnose(trial, application)
+        occurrences += limits.exceeded(application, trial, outcomes, occurrences)
+        occurrences = [with_acceptance(application, occurrence) for occurrence in occurrences]
+        occurrences = _with_one_culprit([_with_support(application, trial, seen) for seen in occurrences])
 
         # Set the result aside if something other than the application may have caused it.
-        if result.interference and sightings:
+        if result.interference and occurrences:
             self._repeat_undisturbed(fault, shown, excused(result.interference).reason)
             return
-        shown = attribution.with_explanations(shown, trial, sightings)
-        has_new_weakness = any(self.weaknesses.known(sighting.weakness) is None for sighting in sightings)
+        shown = attribution.with_explanations(shown, trial, occurrences)
+        has_new_weakness = any(self.weaknesses.known(occurrence.weakness) is None for occurrence in occurrences)
         is_news = shown.result().verdict is FAIL or has_new_weakness
         if is_news and (overload := control_group.overload(trial, application)):
             self._discard(fault, shown, f"the cluster was overloaded: {overload}")
@@ -215,9 +214,9 @@ class Findings:
         # The result counts. Record it for each test.
         self._keep(replace(shown, notes=(*shown.notes, *(outcome.check for outcome in outcomes))))
         self._add_cells(rows, outcomes)
-        self.weaknesses.losses.add(sightings)
-        for test in dict.fromkeys([*fault.tests, *(sighting.test for sighting in sightings)]):
-            seen = [sighting for sighting in sightings if sighting.test == test]
+        self.weaknesses.losses.add(occurrences)
+        for test in dict.fromkeys([*fault.tests, *(occurrence.test for occurrence in occurrences)]):
+            seen = [occurrence for occurrence in occurrences if occurrence.test == test]
             if test in fault.tests:
                 self._conclude(
                     application, trial, test, seen, [outcome for outcome in outcomes if outcome.test == test]
@@ -237,18 +236,18 @@ class Findings:
         self._conclusions.append(conclusion)
         self._results.append(conclusion.result())
 
-    def suspect(self, application: Application, sightings: Iterable[Sighting]) -> None:
-        """Record sightings of the latest fault. Most of them cause the fault to be repeated with only one victim."""
-        for sighting in sightings:
-            may_repeat = self._attempts[sighting.test] < MAX_ATTEMPTS
-            self.weaknesses.add(application, sighting, latest=len(self._results) - 1, may_repeat=may_repeat)
+    def suspect(self, application: Application, occurrences: Iterable[Occurrence]) -> None:
+        """Record occurrences of the latest fault. Most of them cause the fault to be repeated with only one victim."""
+        for occurrence in occurrences:
+            may_repeat = self._attempts[occurrence.test] < MAX_ATTEMPTS
+            self.weaknesses.add(application, occurrence, latest=len(self._results) - 1, may_repeat=may_repeat)
 
     def _conclude(
         self,
         application: Application,
         trial: Trial,
         test: PlannedTest,
-        seen: list[Sighting],
+        seen: list[Occurrence],
         cells: Sequence[CellOutcome],
     ) -> None:
         """Record the result of the latest fault for one test: tested, not measured, or in need of another fault.
@@ -262,7 +261,7 @@ class Findings:
         if not seen and test not in alone and coverage.may_show_more_alone(application, trial, test):
             alone.add(test)
             return
-        is_harmless = all(sighting.weakness.is_advice for sighting in seen)
+        is_harmless = all(occurrence.weakness.is_advice for occurrence in seen)
         if is_harmless and coverage.was_masked(application, trial, test):
             return
         is_waived = any(limits.is_accepted_doubt(application, cell) for cell in cells)
@@ -282,7 +281,7 @@ class Findings:
             self._add_call(application, trial, test, is_measured=omission is None)
         if test in self.weaknesses.suspected:
             return  # the repetition will decide
-        known = [self.weaknesses.known(sighting.weakness) for sighting in seen]
+        known = [self.weaknesses.known(occurrence.weakness) for occurrence in seen]
         verdicts += [UNKNOWN if weakness is None else _verdict_of(weakness) for weakness in known]
         self.tested.pop(test, None)
         self.unmeasured.pop(test, None)
@@ -415,31 +414,33 @@ class Findings:
             self._conclusions[-1].measured.dependencies.append(outcome)
 
 
-def _with_support(application: Application, trial: Trial, sighting: Sighting) -> Sighting:
-    """Return the sighting with its evidence, and with whether it is incurable or was repeated by the rollback."""
+def _with_support(application: Application, trial: Trial, occurrence: Occurrence) -> Occurrence:
+    """Return the occurrence with its evidence, and with whether it is incurable or was repeated by the rollback."""
     weakness = replace(
-        sighting.weakness,
-        is_incurable=control_group.is_incurable(trial, application, sighting),
-        shares_service=sighting.weakness.workload in application.services[sighting.weakness.service].members,
+        occurrence.weakness,
+        is_incurable=control_group.is_incurable(trial, application, occurrence),
+        shares_service=occurrence.weakness.workload in application.services[occurrence.weakness.service].members,
     )
-    is_repeated = is_repeated_by_rollback(application, trial, sighting)
-    supported = dataclasses.replace(sighting, weakness=weakness, is_repeated=is_repeated, was_stopped=trial.was_stopped)
+    is_repeated = is_repeated_by_rollback(application, trial, occurrence)
+    supported = dataclasses.replace(
+        occurrence, weakness=weakness, is_repeated=is_repeated, was_stopped=trial.was_stopped
+    )
     return evidence.with_evidence(trial, supported)
 
 
-def _with_one_culprit(sightings: Sequence[Sighting]) -> list[Sighting]:
-    """Return the sightings so that all incurable ones of the same client share one weakness.
+def _with_one_culprit(occurrences: Sequence[Occurrence]) -> list[Occurrence]:
+    """Return the occurrences so that all incurable ones of the same client share one weakness.
 
-    A shared fault yields a sighting for each victim that may have broken the client. The fault can't be repeated to
-    tell the victims apart, so the first sighting's weakness stands for all of them.
+    A shared fault yields an occurrence for each victim that may have broken the client. The fault can't be repeated to
+    tell the victims apart, so the first occurrence's weakness stands for all of them.
     """
     first: dict[str, Weakness] = {}
     merged = []
-    for sighting in sightings:
-        weakness = sighting.weakness
-        if weakness.is_incurable and sighting.rivals and sighting.requests:
-            weakness = first.setdefault(sighting.requests.name, weakness)
-        merged.append(dataclasses.replace(sighting, weakness=weakness))
+    for occurrence in occurrences:
+        weakness = occurrence.weakness
+        if weakness.is_incurable and occurrence.rivals and occurrence.requests:
+            weakness = first.setdefault(occurrence.requests.name, weakness)
+        merged.append(dataclasses.replace(occurrence, weakness=weakness))
     return merged
 
 

@@ -1,13 +1,13 @@
 """The five invariants that an application must keep in a fault.
 
-Each public check takes a `Scene` and yields a sighting for each violation. A sighting only names the symptom, and
+Each public check takes a `Scene` and yields an occurrence for each violation. An occurrence only names the symptom, and
 `causes` may name the reason later.
 
 Two other modules check parts of the invariants. `limits` checks availability against the policy's outage limits.
 `control_group` checks the isolation of the services that a fault should not have touched at all.
 
-A `trial` is the record of one fault, and a scene is its part about one disturbed service. A sighting is a weakness as
-one fault has shown it, and `blamed` is its pair (service, dependency). A `Requests` object is one client with its
+A `trial` is the record of one fault, and a scene is its part about one disturbed service. An occurrence is a weakness
+as one fault has shown it, and `blamed` is its pair (service, dependency). A `Requests` object is one client with its
 calls. A scene's `own_clients` are the user's journeys and Locust requests. A journey's work is what the application has
 accepted from it. `trial.resumed` has, for each journey that broke, the service whose restart cured it.
 """
@@ -25,7 +25,15 @@ from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge import needs
 from evenkeel.chaos.prove.judge.replacement import Replacement
 from evenkeel.chaos.prove.judge.scene import FAINT, Scene, summary, usual_error
-from evenkeel.chaos.prove.judge.trial import MIN_CALLS, REJECTIONS, Requests, Sighting, Trial, is_server_error, outcome
+from evenkeel.chaos.prove.judge.trial import (
+    MIN_CALLS,
+    REJECTIONS,
+    Occurrence,
+    Requests,
+    Trial,
+    is_server_error,
+    outcome,
+)
 from evenkeel.chaos.prove.plan.durations import PROPAGATION_S, RESPOND_WITHIN_S, hold_beyond_s
 from evenkeel.chaos.prove.plan.model import KUBERNETES_API
 from evenkeel.chaos.prove.plan.scenarios import NODE, Hits
@@ -35,7 +43,7 @@ from evenkeel.report.wording import count
 MIN_HARM_S = 2.0  # a circuit breaker needs some failures to open
 
 
-def availability(scene: Scene) -> Iterator[Sighting]:
+def availability(scene: Scene) -> Iterator[Occurrence]:
     """Yield the violations of availability, which has three rules.
 
     No fault on pods may end the sessions of clients. A rollout or drain of a replicated service may fail no request. A
@@ -48,7 +56,7 @@ def availability(scene: Scene) -> Iterator[Sighting]:
         requests, rejected = lost_sessions[0]
         evidence = f"{summary(trial, requests, rejected)}, which those without cookies never got"
         error = usual_error(rejected)
-        yield scene.sighting(
+        yield scene.occurrence(
             Invariant.AVAILABILITY, Kind.STATE_LOST, evidence, requests, blamed, error=error, is_faint=False
         )
     failed = interrupted(scene)
@@ -58,7 +66,9 @@ def availability(scene: Scene) -> Iterator[Sighting]:
         pods = Replacement(trial, scene.service)
         failed = [requests for requests in failed if len(pods.failed_on_new_pod(requests)) >= MIN_CALLS]
     if failed and (is_rollout_or_drain or trial.fault.kind is Scenario.POD):
-        yield scene.sighting(Invariant.AVAILABILITY, Kind.FAILED_REQUESTS, summary(trial, failed[0]), failed[0], blamed)
+        yield scene.occurrence(
+            Invariant.AVAILABILITY, Kind.FAILED_REQUESTS, summary(trial, failed[0]), failed[0], blamed
+        )
 
 
 def interrupted(scene: Scene) -> list[Requests]:
@@ -113,7 +123,7 @@ def _rejected_sessions(trial: Trial, requests: Requests) -> list[Call]:
     return own if len(own) >= MIN_CALLS else []
 
 
-def isolation(scene: Scene) -> Iterator[Sighting]:
+def isolation(scene: Scene) -> Iterator[Occurrence]:
     """Yield the violations of isolation.
 
     A fault may restart no container except those of its victim, and may harm only the requests that need its victim.
@@ -122,7 +132,7 @@ def isolation(scene: Scene) -> Iterator[Sighting]:
     dependency from it. Harm to requests is checked only for a fault on calls.
     """
     own = [(scene.service, scene.dependency)] if scene.dependency else []
-    restarts = [sighting for names in (*own, *scene.callers()) for sighting in _restarts(scene, *names)]
+    restarts = [occurrence for names in (*own, *scene.callers()) for occurrence in _restarts(scene, *names)]
     yield from restarts
     if scene.trial.fault.procedure.hits is Hits.CALL and not restarts:  # a restart would explain the failures
         harm = _unready_while_serving(scene) or _harm_to_independent_requests(scene)
@@ -130,8 +140,8 @@ def isolation(scene: Scene) -> Iterator[Sighting]:
             yield harm
 
 
-def _restarts(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:
-    """Yield a sighting if containers of `service` restarted while the fault disturbed its `dependency`.
+def _restarts(scene: Scene, service: str, dependency: str) -> Iterator[Occurrence]:
+    """Yield an occurrence if containers of `service` restarted while the fault disturbed its `dependency`.
 
     A container counts if a liveness probe killed it, or if it exited by itself. A service that can't be tested, or that
     failed already before the fault, is skipped.
@@ -149,15 +159,15 @@ def _restarts(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]
         onset_s = min(trial.since_injection(at for pod in pods for at in pod.restarts), default=0.0)
         # A repetition must keep the fault in place for long enough to show the first restart again.
         hold_s = hold_beyond_s(onset_s) if trial.fault.procedure.is_held else 0.0
-        sighting = scene.sighting(Invariant.ISOLATION, Kind.RESTARTS, evidence, None, (service, dependency))
-        yield replace(sighting, hold_s=hold_s, rivals=scene.rivals(service))
+        occurrence = scene.occurrence(Invariant.ISOLATION, Kind.RESTARTS, evidence, None, (service, dependency))
+        yield replace(occurrence, hold_s=hold_s, rivals=scene.rivals(service))
 
 
-def _unready_while_serving(scene: Scene) -> Sighting | None:
-    """Return a sighting if a pod turned unready without its dependency, although it was still serving requests.
+def _unready_while_serving(scene: Scene) -> Occurrence | None:
+    """Return an occurrence if a pod turned unready without its dependency, although it was still serving requests.
 
     Its readiness probe then depends on a dependency that some requests don't need. The requests must have succeeded
-    until a second before that. A restart is reported separately, so there is no sighting then.
+    until a second before that. A restart is reported separately, so there is no occurrence then.
     """
     trial = scene.trial
     unready = trial.since_injection(at for pod in trial.pods_of(scene.service) for at in pod.unready)
@@ -170,13 +180,13 @@ def _unready_while_serving(scene: Scene) -> Sighting | None:
     evidence += f"; then {summary(trial, requests)}" if trial.failures(requests) else ""
     # A repetition must keep the fault in place for long enough to make a pod unready again.
     hold_s = hold_beyond_s(unready[0])
-    return scene.sighting(
+    return scene.occurrence(
         Invariant.ISOLATION, Kind.COUPLED_READINESS, evidence, requests, is_faint=False, hold_s=hold_s
     )
 
 
-def _harm_to_independent_requests(scene: Scene) -> Sighting | None:
-    """Return a sighting if requests that don't need the dependency failed for at least `MIN_HARM_S` seconds."""
+def _harm_to_independent_requests(scene: Scene) -> Occurrence | None:
+    """Return an occurrence if requests that don't need the dependency failed for at least `MIN_HARM_S` seconds."""
     trial = scene.trial
     for requests in needs.independent(scene):
         failed = [call for call in trial.failures(requests) if trial.in_place <= call.start <= trial.lifted]
@@ -184,11 +194,11 @@ def _harm_to_independent_requests(scene: Scene) -> Sighting | None:
             failed = [call for call in failed if outcome(call) is not ProbeOutcome.OK]
         if len(failed) >= MIN_CALLS and failed[-1].start - failed[0].start >= MIN_HARM_S:
             evidence = f"{summary(trial, requests)}, although they succeed while {scene.dependency} is unreachable"
-            return scene.sighting(Invariant.ISOLATION, Kind.NOT_ISOLATED, evidence, requests, is_faint=False)
+            return scene.occurrence(Invariant.ISOLATION, Kind.NOT_ISOLATED, evidence, requests, is_faint=False)
     return None
 
 
-def recovery(scene: Scene) -> Iterator[Sighting]:
+def recovery(scene: Scene) -> Iterator[Occurrence]:
     """Yield the violations of recovery: after a fault, everything must work again without help.
 
     The scene's service and each of its callers are checked. The restart that cures a failure shows which service held
@@ -208,12 +218,12 @@ def recovery(scene: Scene) -> Iterator[Sighting]:
         yield from _broken_journeys(scene)
 
 
-def _broken_service(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:
-    """Yield a sighting if `service` was still failing at the end of the trial.
+def _broken_service(scene: Scene, service: str, dependency: str) -> Iterator[Occurrence]:
+    """Yield an occurrence if `service` was still failing at the end of the trial.
 
     `dependency` is what the fault took away from the service, and is empty if the fault hit the service's own pods. The
-    sighting blames a pair (service, dependency). A service is not blamed if it calls another failing service, unless it
-    needed a restart of its own.
+    occurrence blames a pair (service, dependency). A service is not blamed if it calls another failing service, unless
+    it needed a restart of its own.
     """
     trial = scene.trial
     may_be_root_cause = service in trial.restarted or scene.application.is_root(service, trial.failing)
@@ -236,7 +246,7 @@ def _broken_service(scene: Scene, service: str, dependency: str) -> Iterator[Sig
             evidence += ", with a pod that had started without it"
         if trial.restarted.get(service):
             evidence += "; a restart cured it"
-    yield scene.sighting(Invariant.RECOVERY, kind, evidence, requests, blamed, lasts=True)
+    yield scene.occurrence(Invariant.RECOVERY, kind, evidence, requests, blamed, lasts=True)
 
 
 def _blame_after_failed_restart(scene: Scene, service: str, dependency: str) -> tuple[Kind, tuple[str, str]]:
@@ -253,8 +263,8 @@ def _blame_after_failed_restart(scene: Scene, service: str, dependency: str) -> 
     return Kind.NO_RECOVERY, (service, NODE if is_one_of_several else "")
 
 
-def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Sighting]:
-    """Yield a sighting for each journey that worked again only after a restart of `service`.
+def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Occurrence]:
+    """Yield an occurrence for each journey that worked again only after a restart of `service`.
 
     If the journey's calls succeeded but its work was lost, that violates integrity. Anything else violates recovery.
     """
@@ -269,10 +279,10 @@ def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Sig
             symptom = f"{wrong}, nor did new ones"
         else:
             symptom = f"calls of {journey.name} that began after the fault was over still failed their check"
-        sighting = scene.sighting(invariant, kind, f"{symptom}; a restart of {service} cured it", journey, blamed)
+        occurrence = scene.occurrence(invariant, kind, f"{symptom}; a restart of {service} cured it", journey, blamed)
         # Of the fault's other victims, only those that may have disturbed the restarted service remain suspects.
-        rivals = sighting.rivals & scene.application.suspects(trial.fault, service)
-        yield replace(sighting, lasts=is_down, is_stalled=not is_down, rivals=rivals)
+        rivals = occurrence.rivals & scene.application.suspects(trial.fault, service)
+        yield replace(occurrence, lasts=is_down, is_stalled=not is_down, rivals=rivals)
 
 
 def _is_down(trial: Trial, journey: Requests) -> bool:
@@ -280,7 +290,7 @@ def _is_down(trial: Trial, journey: Requests) -> bool:
     return journey.is_failing and journey.name not in trial.stalled
 
 
-def _broken_journeys(scene: Scene) -> Iterator[Sighting]:
+def _broken_journeys(scene: Scene) -> Iterator[Occurrence]:
     """Yield the user's clients that keep failing although their services look healthy, and that no restart cured."""
     trial = scene.trial
     broken = scene.application.affected(trial.fault).intersection(trial.failing)
@@ -289,7 +299,7 @@ def _broken_journeys(scene: Scene) -> Iterator[Sighting]:
         if client.is_failing and not is_explained:
             evidence = _still_failing(trial, client)
             blamed = scene.service, ""
-            yield scene.sighting(Invariant.RECOVERY, Kind.NO_RECOVERY, evidence, client, blamed, lasts=True)
+            yield scene.occurrence(Invariant.RECOVERY, Kind.NO_RECOVERY, evidence, client, blamed, lasts=True)
 
 
 def _still_failing(trial: Trial, requests: Requests | None) -> str:
@@ -299,7 +309,7 @@ def _still_failing(trial: Trial, requests: Requests | None) -> str:
     return f"{what} {trial.ended - trial.healthy:.0f} s after the fault was over"
 
 
-def integrity(scene: Scene) -> Iterator[Sighting]:
+def integrity(scene: Scene) -> Iterator[Occurrence]:
     """Yield the violations of integrity: work that was accepted from a journey must still pass the journey's check.
 
     The scene's service is blamed. If a restart of one of its callers made the checks pass, that caller is blamed. If it
@@ -316,8 +326,8 @@ def integrity(scene: Scene) -> Iterator[Sighting]:
             unavailable_service = _accepted_without(scene, journey)
             if unavailable_service == culprit and any(scene.callers()):
                 evidence += "; all were accepted during the fault, so a caller may be to blame"
-            sighting = scene.sighting(Invariant.INTEGRITY, Kind.WORK_LOST, evidence, journey, (culprit, ""))
-            yield replace(sighting, is_faint=False, accepted_without=unavailable_service)
+            occurrence = scene.occurrence(Invariant.INTEGRITY, Kind.WORK_LOST, evidence, journey, (culprit, ""))
+            yield replace(occurrence, is_faint=False, accepted_without=unavailable_service)
 
 
 def _accepted_without(scene: Scene, journey: Requests) -> str:
@@ -346,7 +356,7 @@ def _wrong_work(trial: Trial, journey: Requests) -> str:
     return f"{work.lost} of {work.accepted} accepted calls of {journey.name} never passed their check{detail}"
 
 
-def bounded_waiting(scene: Scene) -> Iterator[Sighting]:
+def bounded_waiting(scene: Scene) -> Iterator[Occurrence]:
     """Yield a violation if a service keeps waiting on a connection that has lost a response.
 
     The service must give up on such a connection within `RESPOND_WITHIN_S` seconds after new connections work again. It
@@ -367,11 +377,11 @@ def bounded_waiting(scene: Scene) -> Iterator[Sighting]:
                 f"{requests.label} still failed ({error}) {waited_s:.0f} s after new connections worked again, "
                 "and recovered when the old ones were reset"
             )
-            yield scene.sighting(Invariant.BOUNDED_WAITING, Kind.NO_RECOVERY, evidence, requests, lasts=True)
+            yield scene.occurrence(Invariant.BOUNDED_WAITING, Kind.NO_RECOVERY, evidence, requests, lasts=True)
             return
 
 
-CHECKS: Mapping[Invariant, Callable[[Scene], Iterator[Sighting]]] = {
+CHECKS: Mapping[Invariant, Callable[[Scene], Iterator[Occurrence]]] = {
     Invariant.AVAILABILITY: availability,
     Invariant.ISOLATION: isolation,
     Invariant.RECOVERY: recovery,

@@ -15,26 +15,28 @@ from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic.outages import is_failing
 from evenkeel.chaos.prove.judge.comparison import CellOutcome
 from evenkeel.chaos.prove.judge.scene import own_clients, suspects
-from evenkeel.chaos.prove.judge.trial import Sighting, Trial
+from evenkeel.chaos.prove.judge.trial import Occurrence, Trial
 from evenkeel.chaos.prove.plan.model import Application, PlannedFault
 
 
 def exceeded(
-    application: Application, trial: Trial, outcomes: Sequence[CellOutcome], sightings: Collection[Sighting]
-) -> Iterator[Sighting]:
-    """Yield a sighting for each outage that was longer than the policy allows.
+    application: Application, trial: Trial, outcomes: Sequence[CellOutcome], occurrences: Collection[Occurrence]
+) -> Iterator[Occurrence]:
+    """Yield an occurrence for each outage that was longer than the policy allows.
 
-    A sighting is a weakness as one fault has shown it. `outcomes` has the measured cells of the failure matrix, and
-    `sightings` has what the fault has shown otherwise. An outage is left out if one of `sightings`, or the outage of a
-    dependency, already explains it.
+    `outcomes` has the measured cells of the failure matrix, and
+    `occurrences` has what the fault has shown otherwise. An outage is left out if one of `occurrences`, or the outage
+    of a dependency, already explains it.
     """
     over_limit = {cell.test.service: cell for cell in outcomes if cell.measurement and cell.measurement.over_limit}
-    explained = {*over_limit, *(sighting.weakness.service for sighting in sightings)}
+    explained = {*over_limit, *(occurrence.weakness.service for occurrence in occurrences)}
     fault = trial.fault
     if fault.scenario is not None:
         yield from _of_journeys(application, trial, fault.scenario, explained)
     for name, outcome in over_limit.items():
-        if not application.is_root(name, explained) or any(sighting.weakness.service == name for sighting in sightings):
+        if not application.is_root(name, explained) or any(
+            occurrence.weakness.service == name for occurrence in occurrences
+        ):
             continue
         limit_s = outcome.cell.allowed_s or 0.0
         assert outcome.measurement is not None
@@ -55,7 +57,7 @@ def exceeded(
                 continue  # they call each other
             text = evidence if blamed == name else f"through {name}, {evidence}"
             weakness = _weakness(application, blamed, text, {outcome.test.column: seconds})
-            yield Sighting(
+            yield Occurrence(
                 weakness=replace(weakness, accepted_by="the baseline" if blamed == name and is_in_baseline else ""),
                 test=outcome.test if fault.hits_nodes else fault.test_for(victim, victim),
                 requests=max(trial.of([name]), key=lambda requests: len(trial.failures(requests)), default=None),
@@ -65,8 +67,10 @@ def exceeded(
             )
 
 
-def _of_journeys(application: Application, trial: Trial, scenario: Scenario, explained: set[str]) -> Iterator[Sighting]:
-    """Yield a sighting for each journey whose outage exceeded its limit, once for each victim that may be the cause.
+def _of_journeys(
+    application: Application, trial: Trial, scenario: Scenario, explained: set[str]
+) -> Iterator[Occurrence]:
+    """Yield an occurrence for each journey whose outage exceeded its limit, once for each victim that may be the cause.
 
     A journey is the user's own function that acts as a client, and a victim is a service, node or zone that the fault
     hit. `explained` has the services that already have a weakness or a long outage. Their effect on a journey is not
@@ -92,7 +96,7 @@ def _of_journeys(application: Application, trial: Trial, scenario: Scenario, exp
                 evidence = (
                     f"{requests.name} fails for {_length(outage.proven_s, cut_short)} if {scenario.traits.condition}"
                 )
-                yield Sighting(
+                yield Occurrence(
                     weakness=_weakness(
                         application, blamed, f"{evidence}; the limit is {limit_s:g} s", {scenario.label: seconds}
                     ),

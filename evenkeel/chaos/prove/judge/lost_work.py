@@ -12,7 +12,7 @@ from collections.abc import Iterable, Sequence
 from msgspec.structs import replace
 
 from evenkeel.base.result.plan import Weakness, WeaknessKind
-from evenkeel.chaos.prove.judge.trial import Sighting
+from evenkeel.chaos.prove.judge.trial import Occurrence
 
 
 class Losses:
@@ -21,11 +21,13 @@ class Losses:
     def __init__(self) -> None:
         self._by_service: dict[str, set[tuple[str, str]]] = defaultdict(set)
 
-    def add(self, sightings: Iterable[Sighting]) -> None:
+    def add(self, occurrences: Iterable[Occurrence]) -> None:
         """Add what a fault has shown."""
-        for sighting in sightings:
-            if sighting.weakness.kind is WeaknessKind.WORK_LOST and sighting.requests:
-                self._by_service[sighting.weakness.service].add((sighting.requests.name, sighting.accepted_without))
+        for occurrence in occurrences:
+            if occurrence.weakness.kind is WeaknessKind.WORK_LOST and occurrence.requests:
+                self._by_service[occurrence.weakness.service].add(
+                    (occurrence.requests.name, occurrence.accepted_without)
+                )
 
     def explains(self, caller: Weakness, dependency: Weakness) -> bool:
         """Return whether the weakness `caller` accounts for all the lost work of the weakness `dependency`.

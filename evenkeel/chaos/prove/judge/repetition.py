@@ -12,26 +12,26 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import WeaknessKind
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.prove.judge import diagnosis
-from evenkeel.chaos.prove.judge.trial import Requests, Sighting, Trial
+from evenkeel.chaos.prove.judge.trial import Occurrence, Requests, Trial
 from evenkeel.chaos.prove.plan.durations import LONG_BASELINE_S, PROPAGATION_S
 from evenkeel.chaos.prove.plan.model import Application
 
 _TIED_TO_A_POD = (WeaknessKind.CUT_AT_SHUTDOWN, WeaknessKind.READY_TOO_EARLY)
 
 
-def is_repeated_by_rollback(application: Application, trial: Trial, sighting: Sighting) -> bool:
+def is_repeated_by_rollback(application: Application, trial: Trial, occurrence: Occurrence) -> bool:
     """Return whether the rollout of one service and its rollback have each shown the weakness, with other pods.
 
-    `trial` is the record of the fault, and `sighting` is a weakness that was seen in it. The trial is split in two
+    `trial` is the record of the fault, and `occurrence` is a weakness that was seen in it. The trial is split in two
     where the rollback began (`trial.lifted`) and the old pods had exited, and each half is diagnosed on its own. This
     applies only to weaknesses that show when a pod starts or stops.
     """
-    fault, requests = trial.fault, sighting.requests
+    fault, requests = trial.fault, occurrence.requests
     if fault.kind is not Scenario.ROLLOUT or len(fault.victims) > 1:
         return False
-    if requests is None or sighting.weakness.kind not in _TIED_TO_A_POD:
+    if requests is None or occurrence.weakness.kind not in _TIED_TO_A_POD:
         return False
-    if sighting.is_faint and _longest_success_s(trial, requests) < LONG_BASELINE_S:
+    if occurrence.is_faint and _longest_success_s(trial, requests) < LONG_BASELINE_S:
         return False  # so few failures may be noise
     # The rollback begins while the last pod of the first revision may still be stopping.
     exits = [pod.exited for pod in trial.pods_of(fault.victims[0]) if pod.deleted < trial.lifted]
@@ -41,7 +41,7 @@ def is_repeated_by_rollback(application: Application, trial: Trial, sighting: Si
     rollout = replace(trial, ended=boundary)
     rollback = replace(trial, injected=trial.lifted, requests=[_since(sent, boundary) for sent in trial.requests])
     return all(
-        any(seen.weakness.key == sighting.weakness.key for seen in diagnosis.diagnose(half, application))
+        any(seen.weakness.key == occurrence.weakness.key for seen in diagnosis.diagnose(half, application))
         for half in (rollout, rollback)
     )
 

@@ -1,6 +1,6 @@
 """Writes, for a weakness, a short pytest file that uses only the public API and fails until the weakness is fixed.
 
-A sighting is the weakness as one fault has shown it. Its `test` is the test of the plan that the fault ran, and its
+Its `test` is the test of the plan that the fault ran, and its
 `requests` is the client that showed the weakness, if any. A journey is a function of the user that acts as a client,
 and a burst is a number of its calls that overlap.
 """
@@ -20,7 +20,7 @@ from evenkeel.base.result.plan import WeaknessKind as Kind
 from evenkeel.base.wording import relative_path
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove.judge.invariants import MIN_HARM_S
-from evenkeel.chaos.prove.judge.trial import FLAPPING_S, Sighting
+from evenkeel.chaos.prove.judge.trial import FLAPPING_S, Occurrence
 from evenkeel.chaos.prove.plan import durations, experiments
 from evenkeel.chaos.prove.plan.experiments import possible_aliases
 from evenkeel.chaos.prove.plan.model import Application, Service
@@ -92,10 +92,10 @@ def _command(settings: Settings, file: str) -> str:
     return f"{command}  # and the run's other options, such as --set or --allow-external"  # those may be secret
 
 
-def source(application: Application, sighting: Sighting, settings: Settings) -> str:
+def source(application: Application, occurrence: Occurrence, settings: Settings) -> str:
     """Return the content of the test file."""
-    weakness = sighting.weakness
-    body = "\n".join(_body(application, sighting, settings))
+    weakness = occurrence.weakness
+    body = "\n".join(_body(application, occurrence, settings))
     imports = "".join(f"import {module}\n" for module, use in _MODULE_USES.items() if use in body)
     imports += "\n" if imports else ""
     waits = [name for name in ("consistently", "eventually") if f"{name}(" in body]
@@ -148,47 +148,47 @@ def _app(service: Service) -> str:
     return f"service/{service.row.name}" if app.is_custom and app.service and not service.members else app.argument
 
 
-def _body(application: Application, sighting: Sighting, settings: Settings) -> list[str]:
+def _body(application: Application, occurrence: Occurrence, settings: Settings) -> list[str]:
     """Return the lines of the test function. They are built from the inside out: assertions, fault, then clients.
 
     The fault and the assertions are repeated in a loop if the failures were few (`is_faint`) or did not show in every
     fault. An exceeded limit that no client has shown needs only `assert_survives`.
     """
-    if sighting.weakness.kind is Kind.LIMIT_EXCEEDED and sighting.requests is None:
-        hit = application.services[sighting.test.service]
-        return [_call("assert_survives", PROCEDURES[sighting.test.kind].fault, app=_app(hit))]
-    within, after = _assertions(application, sighting)
-    lines = [*_steps(application, sighting, within), *_late_watch(sighting), *after]
-    lines = [*_await_probes(application, sighting, lines), *lines]
-    if sighting.is_faint and sighting.weakness.kind in _RACES and sighting.test.scenario is Scenario.ROLLOUT:
+    if occurrence.weakness.kind is Kind.LIMIT_EXCEEDED and occurrence.requests is None:
+        hit = application.services[occurrence.test.service]
+        return [_call("assert_survives", PROCEDURES[occurrence.test.kind].fault, app=_app(hit))]
+    within, after = _assertions(application, occurrence)
+    lines = [*_steps(application, occurrence, within), *_late_watch(occurrence), *after]
+    lines = [*_await_probes(application, occurrence, lines), *lines]
+    if occurrence.is_faint and occurrence.weakness.kind in _RACES and occurrence.test.scenario is Scenario.ROLLOUT:
         lines = [f"for _ in range({RACE_ROUNDS}):  # one rollout may not show this rare failure", *_indented(lines)]
-    elif sighting.is_intermittent:
+    elif occurrence.is_intermittent:
         lines = [f"for _ in range({INTERMITTENT_ROUNDS}):  # not every such fault shows it", *_indented(lines)]
-    if _is_restart_of_other(sighting):
-        lines.insert(0, f"restarts = {_call('restarts', _app(application.services[sighting.weakness.service]))}")
-    for reference, name in _journeys(sighting).items():
+    if _is_restart_of_other(occurrence):
+        lines.insert(0, f"restarts = {_call('restarts', _app(application.services[occurrence.weakness.service]))}")
+    for reference, name in _journeys(occurrence).items():
         if name != CLIENT:
             lines = _block(f"chaos.journey({_path(reference)}) as {name}", lines)
-    return _with_client(application, sighting, settings, lines)
+    return _with_client(application, occurrence, settings, lines)
 
 
-def _await_probes(application: Application, sighting: Sighting, rest: list[str]) -> list[str]:
+def _await_probes(application: Application, occurrence: Occurrence, rest: list[str]) -> list[str]:
     """Return the line that waits for the service's liveness probes to begin, if they can change the test's result.
 
     In young pods, such a probe neither does its harm nor cures a stuck process. `rest` is the code that follows.
     """
-    if not (sighting.weakness.kind in _BY_PROBES or durations.meets_liveness_probes(sighting.test.kind)):
+    if not (occurrence.weakness.kind in _BY_PROBES or durations.meets_liveness_probes(occurrence.test.kind)):
         return []
-    wait = _call("wait_for_container_probes", _app(application.services[sighting.weakness.service]))
+    wait = _call("wait_for_container_probes", _app(application.services[occurrence.weakness.service]))
     return [f"{_PROBES_S} = {wait}" if any(_PROBES_S in line for line in rest) else wait]
 
 
-def _late_watch(sighting: Sighting) -> list[str]:
+def _late_watch(occurrence: Occurrence) -> list[str]:
     """Return the lines that wait for damage that showed late. It may come later next time, as when a cache expires."""
-    if not sighting.watch_s:
+    if not occurrence.watch_s:
         return []
-    watch_s = durations.ONSET_FACTOR * sighting.watch_s
-    if sighting.lasts and sighting.requests:
+    watch_s = durations.ONSET_FACTOR * occurrence.watch_s
+    if occurrence.lasts and occurrence.requests:
         return [_RECOVERS, f"{_stays_up(watch_s)}  # the damage shows late"]
     return [f"time.sleep({watch_s:.0f})  # the damage shows late"]
 
@@ -197,16 +197,16 @@ def _stays_up(seconds: float) -> str:
     return f"consistently({CLIENT}.succeeding, for_s={seconds:.0f}, timeout_s={durations.RESPOND_WITHIN_S:.0f})"
 
 
-def _with_client(application: Application, sighting: Sighting, settings: Settings, lines: list[str]) -> list[str]:
+def _with_client(application: Application, occurrence: Occurrence, settings: Settings, lines: list[str]) -> list[str]:
     """Return `lines` inside a `with` statement that runs the client which has shown the weakness.
 
     If no client has shown it, the service is probed only if the fault needs requests to have an effect.
     """
-    requests = sighting.requests
+    requests = occurrence.requests
     if requests is None:
-        service = application.services[sighting.weakness.service]
-        procedure = PROCEDURES[sighting.test.kind]
-        needs_requests = procedure.is_held or procedure.restarts_container or _is_restart_of_other(sighting)
+        service = application.services[occurrence.weakness.service]
+        procedure = PROCEDURES[occurrence.test.kind]
+        needs_requests = procedure.is_held or procedure.restarts_container or _is_restart_of_other(occurrence)
         return _block(_call("probe", service.row.name), lines) if needs_requests and service.app.service else lines
     if requests.probe is not None:
         client = _call("probe", requests.probe.service, requests.probe.request)
@@ -215,7 +215,7 @@ def _with_client(application: Application, sighting: Sighting, settings: Setting
     else:
         locustfile = settings.locustfile or settings.load_profile().traffic.locustfile
         client = f"chaos.locust({_path(locustfile)})"
-    if sighting.is_stalled:
+    if occurrence.is_stalled:
         # The journey's calls succeeded, but its work was no longer done. So a second run of it checks only new work.
         enough = f"eventually(lambda: later.succeeded >= {LATER_CALLS}, within_s={LATER_TIMEOUT_S:.0f})"
         later = _block(f"{client} as later", [f"{enough}  # to reach every replica"])
@@ -223,49 +223,49 @@ def _with_client(application: Application, sighting: Sighting, settings: Setting
     return _block(f"{client} as {CLIENT}", lines)
 
 
-def _journeys(sighting: Sighting) -> dict[str, str]:
+def _journeys(occurrence: Occurrence) -> dict[str, str]:
     """Return a variable name for each journey that the test must run, by the journey's PATH::NAME.
 
     If a client has shown the weakness, the test needs only the journeys that had a burst. Otherwise it needs all
     journeys that may reach the victim.
     """
-    own = sighting.requests.journey if sighting.requests else ""
-    needed = sighting.bursts if sighting.requests else sighting.journeys
+    own = occurrence.requests.journey if occurrence.requests else ""
+    needed = occurrence.bursts if occurrence.requests else occurrence.journeys
     return {
         reference: CLIENT if reference == own else f"journey_{number}" for number, reference in enumerate(needed, 1)
     }
 
 
-def _is_restart_of_other(sighting: Sighting) -> bool:
+def _is_restart_of_other(occurrence: Occurrence) -> bool:
     """Return whether the weakness is about container restarts that the test's `fault.restarts` would not count.
 
     `fault.restarts` counts only the pods that the test's fault watches. Those are the pods of the test's service,
     except in `Stage.GONE`, where they are the dependency's.
     """
-    test = sighting.test
-    is_followed = sighting.weakness.service == test.service and test.stage is not Stage.GONE
-    return sighting.weakness.kind in _RESTARTS and not is_followed
+    test = occurrence.test
+    is_followed = occurrence.weakness.service == test.service and test.stage is not Stage.GONE
+    return occurrence.weakness.kind in _RESTARTS and not is_followed
 
 
-def _steps(application: Application, sighting: Sighting, within: list[str]) -> list[str]:
+def _steps(application: Application, occurrence: Occurrence, within: list[str]) -> list[str]:
     """Return the steps of the scenario as code. Each `with` statement encloses all later steps, and then `within`."""
     lines = within
-    for step in reversed(PROCEDURES[sighting.test.kind].steps):
+    for step in reversed(PROCEDURES[occurrence.test.kind].steps):
         if not (step is ScenarioStep.AWAIT_RECOVERY and within):  # `within` has its own waits
-            lines = _step(application, sighting, step, lines)
+            lines = _step(application, occurrence, step, lines)
     return lines
 
 
-def _step(application: Application, sighting: Sighting, step: ScenarioStep, rest: list[str]) -> list[str]:
+def _step(application: Application, occurrence: Occurrence, step: ScenarioStep, rest: list[str]) -> list[str]:
     """Return the lines of test code for one step of the scenario, followed by or enclosing the lines `rest`.
 
-    `sighting` is the weakness that the test must reproduce, and `rest` is the code of the later steps. A step that
+    `occurrence` is the weakness that the test must reproduce, and `rest` is the code of the later steps. A step that
     starts something, such as a fault, becomes a `with` statement around `rest`. A burst is a number of additional,
     overlapping calls of a journey.
     """
-    test = sighting.test
+    test = occurrence.test
     service = application.services[test.service]
-    bursts = [f"{name}.burst()" for reference, name in _journeys(sighting).items() if reference in sighting.bursts]
+    bursts = [f"{name}.burst()" for reference, name in _journeys(occurrence).items() if reference in occurrence.bursts]
     match step:
         case ScenarioStep.DOUBLE_REQUESTS:
             header = f"with {_call('probe', service.row.name)}:  # twice the load"
@@ -279,7 +279,7 @@ def _step(application: Application, sighting: Sighting, step: ScenarioStep, rest
             called, dependency = application.call(test).service, application.services[test.dependency]
             away = _call("patched", f"service/{called}", experiments.NO_ENDPOINTS, app=_app(dependency))
             wait = f"time.sleep({durations.withdrawal_s(application, [called]):.0f})  # until nothing leads to its pods"
-            return _block(away, [wait, *_step(application, sighting, ScenarioStep.INJECT, rest)])
+            return _block(away, [wait, *_step(application, occurrence, ScenarioStep.INJECT, rest)])
         case ScenarioStep.BURST:
             return [*bursts, *rest]
         case ScenarioStep.PAUSE:
@@ -287,14 +287,14 @@ def _step(application: Application, sighting: Sighting, step: ScenarioStep, rest
             reason = f"# The burst begins {PAUSE_S:.0f} s after the injection began, while responses are still lost."
             return [reason, pause, *rest] if bursts else rest
         case ScenarioStep.HOLD:
-            return [_hold(sighting, service), *rest]
+            return [_hold(occurrence, service), *rest]
         case ScenarioStep.AWAIT_RECOVERY if test.stage is Stage.AWAY_AT_START:  # the new pod need not become Ready
             attempt = f"time.sleep({durations.start_timeout_s(service):.0f})  # while it tries to start"
             return ["fault.wait_for_new_pods()", attempt, "fault.stop()", *rest]
         case ScenarioStep.AWAIT_RECOVERY:
             return [_recovery(test.kind, service), *rest]
         case ScenarioStep.AWAIT_RESPONSES:
-            return [_RECOVERS, *rest] if sighting.weakness.invariant is Invariant.BOUNDED_WAITING else rest
+            return [_RECOVERS, *rest] if occurrence.weakness.invariant is Invariant.BOUNDED_WAITING else rest
         case ScenarioStep.REFUSE | ScenarioStep.AWAIT_QUIET:
             # The end of the test's `with` statement does as much as its assertions need.
             return rest
@@ -320,22 +320,22 @@ def _fault(application: Application, test: PlannedTest, **options: bool) -> str:
     return _call("fault", procedure.fault, app=apps, target=procedure.variant, **options)
 
 
-def _hold(sighting: Sighting, caller: Service) -> str:
+def _hold(occurrence: Occurrence, caller: Service) -> str:
     """Return the line that keeps a fault on calls in place.
 
     If a probe of the container does the harm, the fault outlasts the probes that the pods have when the test runs.
     """
-    kind = sighting.weakness.kind
-    if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK) and sighting.test.stage is Stage.SILENT:
+    kind = occurrence.weakness.kind
+    if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK) and occurrence.test.stage is Stage.SILENT:
         return f"time.sleep({durations.MIN_HOLD_S:.0f})"  # later requests may queue behind calls that do time out
     # A container that its liveness probe kills needs time to stop before the restart shows.
     stop_s = caller.stop_s if kind is Kind.COUPLED_LIVENESS else 0.0
-    hold_s = f"{max(sighting.hold_s, durations.hold_s(caller, sighting.test.kind) + stop_s):.0f}"
+    hold_s = f"{max(occurrence.hold_s, durations.hold_s(caller, occurrence.test.kind) + stop_s):.0f}"
     # The loss of responses ends by itself.
-    if kind in _BY_PROBES and sighting.test.stage is not Stage.LOST_RESPONSES:
-        cache_s = durations.DNS_CACHE_S if sighting.test.stage is Stage.DNS else 0.0
+    if kind in _BY_PROBES and occurrence.test.stage is not Stage.LOST_RESPONSES:
+        cache_s = durations.DNS_CACHE_S if occurrence.test.stage is Stage.DNS else 0.0
         hold_s = f"max({hold_s}, {_PROBES_S} + {cache_s + durations.PROBE_MARGIN_S + stop_s:.0f})"
-    if kind in _RESTARTS and not _is_restart_of_other(sighting):
+    if kind in _RESTARTS and not _is_restart_of_other(occurrence):
         return f"consistently(lambda: fault.restarts == 0, for_s={hold_s})"
     return f"time.sleep({hold_s})"
 
@@ -352,24 +352,24 @@ def _recovery(fault: Scenario | Stage, service: Service) -> str:
     return f"fault.wait_for_recovery(within_s={within_s:.0f})"
 
 
-def _assertions(application: Application, sighting: Sighting) -> tuple[list[str], list[str]]:
+def _assertions(application: Application, occurrence: Occurrence) -> tuple[list[str], list[str]]:
     """Return the test code that fails while the weakness exists, as two lists of lines.
 
     The first list goes inside the `with` statement that holds the fault, and the second after it. Damage that outlasts
     the fault is tested by waiting for recovery: `is_stalled` means that a journey's work is no longer done, and `lasts`
     that the client kept failing. Otherwise, the kind of the weakness decides what is asserted.
     """
-    kind, test = sighting.weakness.kind, sighting.test
-    service = application.services[sighting.weakness.service]
-    if sighting.is_stalled:
+    kind, test = occurrence.weakness.kind, occurrence.test
+    service = application.services[occurrence.weakness.service]
+    if occurrence.is_stalled:
         return [], [_RECOVERS, f"time.sleep({durations.RESPOND_WITHIN_S:.0f})  # for reconnecting"]
-    if sighting.lasts and sighting.requests and sighting.requests.is_flapping:
+    if occurrence.lasts and occurrence.requests and occurrence.requests.is_flapping:
         return [], [_RECOVERS, f"{_stays_up(FLAPPING_S)}  # on every replica"]
-    if sighting.lasts:
-        return [], ([_RECOVERS] if sighting.requests else [])  # the `with` statement itself waits for Ready pods
+    if occurrence.lasts:
+        return [], ([_RECOVERS] if occurrence.requests else [])  # the `with` statement itself waits for Ready pods
     if kind is Kind.WORK_LOST:
         return [], ["assert client.lost == 0"]
-    if _is_restart_of_other(sighting):
+    if _is_restart_of_other(occurrence):
         watch_s = f"{_PROBES_S} + {durations.WATCH_S + service.stop_s:.0f}"
         return [], [f"consistently(lambda: {_call('restarts', _app(service))} == restarts, for_s={watch_s})"]
     if kind in _RESTARTS:
@@ -379,12 +379,12 @@ def _assertions(application: Application, sighting: Sighting) -> tuple[list[str]
     if kind is Kind.COUPLED_READINESS:
         return ["assert client.succeeding()"], []
     if kind in (Kind.STATE_LOST, Kind.MISSING_TIMEOUT):
-        return [], [_RECOVERS, f"assert {json.dumps(sighting.error)} not in client.errors"]
+        return [], [_RECOVERS, f"assert {json.dumps(occurrence.error)} not in client.errors"]
     if kind is Kind.NOT_ISOLATED:
         return [], [_RECOVERS, f"assert client.failed == 0 or client.max_outage_s <= {MIN_HARM_S:g}"]
     if kind is Kind.LIMIT_EXCEEDED:
         # Even without a failure, `max_outage_s` is at least the time between two calls.
-        or_short = f" or client.max_outage_s <= {sighting.limit_s:g}" if sighting.limit_s else ""
+        or_short = f" or client.max_outage_s <= {occurrence.limit_s:g}" if occurrence.limit_s else ""
         return [_recovery(test.kind, service), _RECOVERS], [f"assert client.failed == 0{or_short}"]
     if kind is Kind.READY_TOO_EARLY and (test.scenario is Scenario.POD or service.replicas < 2):
         waits = [_recovery(test.kind, service), f"time.sleep({durations.PROPAGATION_S:.0f})"]

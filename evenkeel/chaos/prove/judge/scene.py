@@ -16,7 +16,7 @@ from typing import Any
 from evenkeel.base.result.plan import Invariant, PlannedTest, Stage, Weakness, WeaknessKind
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.sample import ProbeOutcome
-from evenkeel.chaos.prove.judge.trial import Requests, Sighting, Trial, outcome
+from evenkeel.chaos.prove.judge.trial import Occurrence, Requests, Trial, outcome
 from evenkeel.chaos.prove.plan.durations import PROPAGATION_S
 from evenkeel.chaos.prove.plan.model import Application, PlannedFault
 
@@ -56,7 +56,7 @@ class Scene:
             called = callers & {call.dependency for call in self.application.calls if call.caller == caller}
             yield caller, self.service if self.service in called else min(called)
 
-    def sighting(
+    def occurrence(
         self,
         invariant: Invariant | None,
         kind: WeaknessKind,
@@ -64,12 +64,12 @@ class Scene:
         requests: Requests | None = None,
         blamed: tuple[str, str] | None = None,
         **fields: Any,
-    ) -> Sighting:
-        """Return a `Sighting`: a weakness that this scene has shown, with what a test needs to show it again.
+    ) -> Occurrence:
+        """Return an `Occurrence`: a weakness that this scene has shown, with what a test needs to show it again.
 
-        `invariant` is the condition that was violated. Without one, the sighting is only advice. `requests` is the
+        `invariant` is the condition that was violated. Without one, the occurrence is only advice. `requests` is the
         client that has shown the weakness. `blamed` is the pair (service, dependency) of the weakness, and defaults to
-        that of the scene. `fields` override fields of the `Sighting`.
+        that of the scene. `fields` override fields of the `Occurrence`.
         """
         service, dependency = blamed or (self.service, self.dependency)
         failed = self.trial.failures(requests) if requests else []
@@ -80,7 +80,7 @@ class Scene:
         # A fault that makes a dependency's pod vanish tests each caller separately, so the blamed caller is looked up.
         has_test_per_caller = fault.kind is Stage.GONE
         journeys = journeys_through(self.application, self.trial, self.service)
-        sighting = Sighting(
+        occurrence = Occurrence(
             weakness=Weakness(kind, service, dependency, evidence, workload, invariant=invariant),
             test=fault.test_for(self.test.dependency, service) if has_test_per_caller else self.test,
             requests=requests,
@@ -91,7 +91,7 @@ class Scene:
             journeys=[client.journey for client in journeys],
             bursts=[client.journey for client in journeys if client.name in self.trial.bursts],
         )
-        return replace(sighting, **fields)
+        return replace(occurrence, **fields)
 
     def _rivals(self, requests: Requests) -> frozenset[str]:
         if requests.service:

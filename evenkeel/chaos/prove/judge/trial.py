@@ -260,7 +260,7 @@ class Trial:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Sighting:
+class Occurrence:
     """A weakness as one fault has shown it, with what a test needs to show it again."""
 
     weakness: Weakness

@@ -1,7 +1,7 @@
 """Notices a service that breaks only some time after a fault, while the run has gone on to other services.
 
-A `trial` is the record of one fault, and a sighting is a weakness that is not yet
-confirmed. A bystander is a service that failed during a fault although it is not known to need the fault's victim.
+A `trial` is the record of one fault. A bystander is a service that failed during a fault although it is not known to
+need the fault's victim.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from evenkeel.base.result.plan import Invariant, PlannedTest, Weakness, WeaknessKind
 from evenkeel.chaos.prove.judge import control_group
-from evenkeel.chaos.prove.judge.trial import Sighting, Trial
+from evenkeel.chaos.prove.judge.trial import Occurrence, Trial
 from evenkeel.chaos.prove.plan.durations import WATCH_S
 from evenkeel.chaos.prove.plan.model import Application
 from evenkeel.chaos.prove.run.repair import CURE_TIMEOUT_S, Repairer
@@ -43,14 +43,14 @@ class LateDamage:
         Also remember the trial's bystanders, and whether it overloaded the cluster.
         """
         self._is_overloaded = bool(control_group.overload(trial, application))
-        suspects = (sighting.weakness.service for sighting in control_group.bystanders(trial, application))
+        suspects = (occurrence.weakness.service for occurrence in control_group.bystanders(trial, application))
         self._bystanders = {caller for name in suspects for caller in application.callers_of(name)}
         for victim in trial.fault.victims:
             for service in application.affected(trial.fault, victim):
                 test = trial.fault.test_for(victim, service)
                 self._latest[service] = _Disturbance(test, experiment, trial.healthy)
 
-    def sightings(self, application: Application) -> Iterator[Sighting]:
+    def occurrences(self, application: Application) -> Iterator[Occurrence]:
         """Restart the services that had recovered and keep failing now, and yield a weakness for each.
 
         Each weakness is traced to the latest fault that disturbed the service. It names a dependency only if the
@@ -74,7 +74,7 @@ class LateDamage:
             after_s = max(0.0, first.start - healthy)
             # If that fault hit another service, this one was disturbed as its caller.
             dependency = test.dependency or (test.service if test.service != service else "")
-            yield Sighting(
+            yield Occurrence(
                 weakness=Weakness(
                     WeaknessKind.NO_RECOVERY,
                     service,

@@ -1,6 +1,6 @@
 """Runs the faults of a plan one after the other, and plans the rest again with what each has shown.
 
-A sighting is a weakness as one fault has shown it. A silence is the fault that
+A silence is the fault that
 drops a service's calls to one dependency. Late damage is a failure that shows only after a service seemed to have
 recovered.
 """
@@ -45,7 +45,7 @@ from evenkeel.chaos.prove.judge.confirmation import Weaknesses
 from evenkeel.chaos.prove.judge.fault_history import CALLER_KIND
 from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.chaos.prove.judge.services import results as service_results
-from evenkeel.chaos.prove.judge.trial import Sighting
+from evenkeel.chaos.prove.judge.trial import Occurrence
 from evenkeel.chaos.prove.plan import durations, estimation
 from evenkeel.chaos.prove.plan.dependency_observation import observe_cluster, single_process_services, unknown_calls
 from evenkeel.chaos.prove.plan.model import Application, Plan, PlannedFault
@@ -277,17 +277,17 @@ class PlanRun:
             self._plan_again(self._latest.section.fault)
 
     def _suspect_late_damage(self) -> bool:
-        """Record a sighting for each service that recovered from a fault and broke later. Return True if any did.
+        """Record an occurrence for each service that recovered from a fault and broke later. Return True if any did.
 
-        Services that somebody else has broken are excluded first. The others are restarted. The sightings are also
+        Services that somebody else has broken are excluded first. The others are restarted. The occurrences are also
         added to the saved history of the latest fault, so that a replay finds them.
         """
         self._set_aside_degraded(self._changed_by_others())
         self._traffic.ignored.update(self._degraded)
-        late = list(self._late_damage.sightings(self.application))
+        late = list(self._late_damage.occurrences(self.application))
         self.findings.suspect(self.application, late)
         if late and self._latest and (file := self.findings.experiments[-1].history):
-            without_calls = [dataclasses.replace(sighting, requests=None) for sighting in late]
+            without_calls = [dataclasses.replace(occurrence, requests=None) for occurrence in late]
             section = self._latest.section
             self._latest = replace(self._latest, section=replace(section, late=[*section.late, *without_calls]))
             history_file.save(self._latest, Path(self.settings.run_directory, file))
@@ -409,8 +409,10 @@ class PlanRun:
         """
         application = self.application.about(fault.workload)
         offered = peak_load.offer(self.estimates, fault, self.settings)
-        suspected = [sighting for test in fault.tests for sighting in self.findings.weaknesses.suspected.get(test, ())]
-        hold_s = min(max((sighting.hold_s for sighting in suspected), default=0.0), self._replanner.remaining_s)
+        suspected = [
+            occurrence for test in fault.tests for occurrence in self.findings.weaknesses.suspected.get(test, ())
+        ]
+        hold_s = min(max((occurrence.hold_s for occurrence in suspected), default=0.0), self._replanner.remaining_s)
         fault = dataclasses.replace(fault, recovery_s=max(fault.recovery_s, hold_s))
         started = clock.now()
         blocks, trial = self._executor.run(
@@ -418,8 +420,8 @@ class PlanRun:
             fault,
             offered.settings,
             remaining_s=inf if fault.is_required else self._replanner.remaining_s,
-            long_baseline=any(sighting.is_faint for sighting in suspected),
-            watch_s=max((sighting.watch_s for sighting in suspected), default=0.0),
+            long_baseline=any(occurrence.is_faint for occurrence in suspected),
+            watch_s=max((occurrence.watch_s for occurrence in suspected), default=0.0),
         )
         notes = list(peak_load.checks(offered, blocks[0].history.experiment))
         history = fault_history.of_fault(application, fault, [block.history for block in blocks], trial, notes)
@@ -462,7 +464,9 @@ class PlanRun:
             return ", ".join(dict.fromkeys(map(name, own)))  # a shared fault has a suspicion for each victim
 
         suspected = (
-            sighting.weakness for sightings in self.findings.weaknesses.suspected.values() for sighting in sightings
+            occurrence.weakness
+            for occurrences in self.findings.weaknesses.suspected.values()
+            for occurrence in occurrences
         )
         new, earlier = confirmed[known:], confirmed[:known]
         shown = {
@@ -483,12 +487,12 @@ class PlanRun:
         outage_s = max((request.affected_s for request in own), default=0.0)
         return f"no weakness, but requests failed for {outage_s:.1f} s" if outage_s else PASS
 
-    def _complete(self, application: Application, sighting: Sighting) -> Weakness:
-        """Return the weakness of a confirmed sighting, with a description of its fault and a test that shows it."""
-        weakness, application = sighting.weakness, application.about(sighting.test.workload)
+    def _complete(self, application: Application, occurrence: Occurrence) -> Weakness:
+        """Return the weakness of a confirmed occurrence, with a description of its fault and a test that shows it."""
+        weakness, application = occurrence.weakness, application.about(occurrence.test.workload)
         return replace(
             weakness,
-            fault=describe_fault(sighting.test),
+            fault=describe_fault(occurrence.test),
             test_file=reproducers.file_name(application, weakness),
-            test=reproducers.source(application, sighting, self.settings),
+            test=reproducers.source(application, occurrence, self.settings),
         )
