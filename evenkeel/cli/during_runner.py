@@ -52,7 +52,7 @@ COMMAND_CHECK = "command"
 MAX_NAMES = 8
 MAX_NEWS = 10  # lines at a time
 NEWS_INTERVAL_S = 1.0
-MAX_SILENCE_S = 300.0  # some CI systems end a job that prints nothing for ten minutes
+MAX_OUTPUT_GAP_S = 300.0  # some CI systems end a job that prints nothing for ten minutes
 
 
 def execute(service: str, settings: Settings, command: str, *, probe_pods: bool, json: bool) -> int:
@@ -118,7 +118,7 @@ def _showing_news(clients: DuringClients) -> Iterator[None]:
             lines = [f"{wording.format_time(at)}  {text}" for at, text in news[:MAX_NEWS]]
             if len(news) > MAX_NEWS:
                 lines.append(f"... and {wording.count(len(news) - MAX_NEWS, 'more change')}")
-            if not lines and clock.now() - printed > MAX_SILENCE_S:
+            if not lines and clock.now() - printed > MAX_OUTPUT_GAP_S:
                 lines = [f"Still observing, for {wording.duration(clock.now() - began)} now."]
             if lines:
                 _say("\n".join(lines))

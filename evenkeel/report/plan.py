@@ -11,7 +11,7 @@ from evenkeel.base.wording import join_truncated
 
 MAX_NAMES = 8
 _ACTIONS: Mapping[Scenario | Stage, str] = {
-    Stage.SILENT: "drop the packets of {}",
+    Stage.BLACKHOLE: "drop the packets of {}",
     Stage.SLOW: "delay the calls of {} under twice the load",
     Stage.GONE: "let a pod of {} vanish",
     Stage.AWAY_AT_START: "start the callers of {} without it",
@@ -115,7 +115,7 @@ def describe_fault(test: PlannedTest) -> str:
 
     A test is one scenario or further fault for a service, or for its calls to one dependency.
     """
-    if test.kind in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES):
+    if test.kind in (Stage.BLACKHOLE, Stage.SLOW, Stage.LOST_RESPONSES):
         return describe_action(test.kind, [f"{test.service}={test.dependency}"], workload=test.workload)
     if test.scenario is None or test.scenario.traits.hits_one_workload:
         return describe_action(test.kind, [test.dependency or test.service], workload=test.workload)

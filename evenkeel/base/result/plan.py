@@ -19,7 +19,7 @@ ADVICE = "advice"
 class Stage(StrEnum):
     """A fault that has no column in the failure matrix. All but the last three happen to a service's dependency."""
 
-    SILENT = "silent"  # its packets are dropped, and then its connections are reset
+    BLACKHOLE = "silent"  # its packets are dropped, and then its connections are reset
     SLOW = "slow"
     GONE = "gone"  # a pod disappears without closing its connections, and its replacement has another address
     AWAY_AT_START = "away-at-start"  # its Service has no endpoint while a pod of the caller starts
@@ -44,7 +44,7 @@ class PlannedTest(Struct, frozen=True, omit_defaults=True):
     @property
     def kind(self) -> Scenario | Stage:
         """The kind of fault that tests it."""
-        return self.scenario or self.stage or Stage.SILENT
+        return self.scenario or self.stage or Stage.BLACKHOLE
 
     @property
     def column(self) -> str:

@@ -84,9 +84,9 @@ def exceeded(
                 return description
             latest = samples[-1].scheduled if samples else since
             ongoing_s = sum(window.duration for window in measured.windows if window.end > latest)
-            # A silence is tolerated until, together with the ongoing outage, it could hide an outage over the limit.
-            allowed_silence_s = max(MIN_PROBE_RESULT_WAIT_S + probe.timeout_s, limit_s - ongoing_s)
-            is_recent = now - latest <= allowed_silence_s
+            # A gap is tolerated until, together with the ongoing outage, it could hide an outage over the limit.
+            allowed_gap_s = max(MIN_PROBE_RESULT_WAIT_S + probe.timeout_s, limit_s - ongoing_s)
+            is_recent = now - latest <= allowed_gap_s
             has_recent_result[probe.name] = has_recent_result.get(probe.name, False) or is_recent
     if silent := [name for name, reported in has_recent_result.items() if not reported]:
         raise NoProbesError(

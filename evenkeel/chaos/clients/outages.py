@@ -394,12 +394,12 @@ def compute_outage(
         windows=windows,
         holes=[hole for period in periods for hole in period.holes],
         is_scheduled=bool(interval),
-        at_most=widest.at_most if interval else _longest_silence_s(calls, since, until),
+        at_most=widest.at_most if interval else _longest_gap_s(calls, since, until),
         longest_hole=max(widest.holes, key=lambda hole: hole.length, default=None),
     )
 
 
-def _longest_silence_s(calls: Iterable[Call], start: float, end: float) -> float:
+def _longest_gap_s(calls: Iterable[Call], start: float, end: float) -> float:
     """Return the longest time without a success, from `start` until `end` or the last success after it."""
     successes = sorted(call.end for call in calls if call.ok)
     return max(later - earlier for earlier, later in pairwise([start, *successes, end]))

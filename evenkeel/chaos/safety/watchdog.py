@@ -125,8 +125,8 @@ class Watchdog:
         pending = self._journal.pending()
         own = frozenset(entry.id for entry in pending if not entry.fault)
         if faults := len(pending) - len(own):
-            silence = since_boot_s() - self._last_heartbeat
-            logger.warning("no sign of life from the runner for %.0f s, %d change(s) not undone yet", silence, faults)
+            gap_s = since_boot_s() - self._last_heartbeat
+            logger.warning("no sign of life from the runner for %.0f s, %d change(s) not undone yet", gap_s, faults)
             result = heal(
                 self._journal,
                 WATCHDOG_ROLE,

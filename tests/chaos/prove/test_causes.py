@@ -35,7 +35,7 @@ WEB, API, DB = "shop/web", "shop/api", "shop/db"
 SHOP = application(service(WEB, replicas=2), service(DB), calls=f"{WEB}>{DB}")
 CHAIN = application(service(WEB, replicas=2), service(API, replicas=2), service(DB), calls=f"{WEB}>{API} {API}>{DB}")
 ROLLOUT, KILL = fault(Scenario.ROLLOUT, WEB), fault(Scenario.POD, WEB)
-SILENT, SLOW, GONE, AWAY, *_ = (fault(stage, f"{WEB}>{DB}") for stage in Stage)
+BLACKHOLE, SLOW, GONE, AWAY, *_ = (fault(stage, f"{WEB}>{DB}") for stage in Stage)
 REPLACED = [new_pod(WEB, 5), old_pod(WEB, deleted=5.1, exited=8)]
 
 
@@ -112,7 +112,7 @@ def test_a_restart_tells_a_stuck_caller_from_a_dependency_that_lost_its_data(cur
     assert found(fault(Scenario.POD, DB), requests(WEB, Failing(1)), restarted={WEB: cured}) == {key}
 
 
-@pytest.mark.parametrize("planned", [fault(Scenario.ROLLOUT, DB), SILENT, GONE])
+@pytest.mark.parametrize("planned", [fault(Scenario.ROLLOUT, DB), BLACKHOLE, GONE])
 def test_a_caller_that_does_no_work_until_its_restart_does_not_recover(planned: PlannedFault) -> None:
     assert found(planned, journey(), resumed={"buy": WEB}) == {(Kind.NO_RECOVERY, WEB, DB)}
 
@@ -126,11 +126,11 @@ def test_a_caller_that_does_no_work_until_its_restart_does_not_recover(planned: 
     ],
 )
 def test_a_fallback_that_takes_longer_than_the_request_may_is_slow(failing: Failing, keys: set[Any]) -> None:
-    assert found(SILENT, requests(WEB, failing, functional=True)) == keys
-    assert not found(SILENT, requests(WEB, failing))
+    assert found(BLACKHOLE, requests(WEB, failing, functional=True)) == keys
+    assert not found(BLACKHOLE, requests(WEB, failing))
 
 
-@pytest.mark.parametrize("planned", [fault(Scenario.POD, DB), fault(Stage.SILENT, f"{WEB}>{API}", f"{API}>{DB}")])
+@pytest.mark.parametrize("planned", [fault(Scenario.POD, DB), fault(Stage.BLACKHOLE, f"{WEB}>{API}", f"{API}>{DB}")])
 def test_a_caller_that_stays_broken_with_its_dependency_is_not_blamed(planned: PlannedFault) -> None:
     sent = requests(WEB, Failing(1)), requests(API, Failing(1))
     assert found(planned, *sent, shop=CHAIN, restarted={API: True}) == {(Kind.NO_RECOVERY, API, DB)}
@@ -138,7 +138,7 @@ def test_a_caller_that_stays_broken_with_its_dependency_is_not_blamed(planned: P
 
 def test_a_service_that_stays_broken_after_the_one_that_it_calls_was_cut_off_does_not_recover() -> None:
     sent = requests(WEB, Failing(1)), requests(API, Failing(1, 20))
-    silent = fault(Stage.SILENT, f"{API}>{DB}")
+    silent = fault(Stage.BLACKHOLE, f"{API}>{DB}")
     assert found(silent, *sent, shop=CHAIN, restarted={WEB: True}) == {(Kind.NO_RECOVERY, WEB, API)}
 
 
@@ -147,8 +147,8 @@ def test_services_that_call_each_other_do_not_excuse_each_other() -> None:
     assert found(KILL, requests(WEB, Failing(1)), requests(API, Failing(1)), shop=cycle)
 
 
-def test_new_requests_that_hang_in_a_silence_show_a_missing_timeout() -> None:
-    assert found(SILENT, requests(WEB, hanging(0, 10), Failing(10, 20)), pods=[old_pod(WEB)]) == {
+def test_new_requests_that_hang_in_a_blackhole_show_a_missing_timeout() -> None:
+    assert found(BLACKHOLE, requests(WEB, hanging(0, 10), Failing(10, 20)), pods=[old_pod(WEB)]) == {
         (Kind.MISSING_TIMEOUT, WEB, DB)
     }
 
@@ -163,17 +163,17 @@ def test_new_requests_that_hang_in_a_silence_show_a_missing_timeout() -> None:
     ids=["only those in flight hang", "they fail after a timeout", "later ones wait in a queue"],
 )
 def test_a_call_that_gives_up_has_a_timeout(periods: list[Failing]) -> None:
-    assert not found(SILENT, requests(WEB, *periods), pods=[old_pod(WEB)])
+    assert not found(BLACKHOLE, requests(WEB, *periods), pods=[old_pod(WEB)])
 
 
 @pytest.mark.parametrize("content", [Content.TEXT, Content.JSON, Content.MARKUP])
 def test_a_call_with_a_short_timeout_whose_pods_turn_unready_is_coupled_readiness(content) -> None:
     sent = requests(WEB, hanging(3.25, 20), content=content)  # a Service without endpoints may drop packets
-    assert found(SILENT, sent, pods=[old_pod(WEB, unready=[3.25])]) == {(Kind.COUPLED_READINESS, WEB, DB)}
+    assert found(BLACKHOLE, sent, pods=[old_pod(WEB, unready=[3.25])]) == {(Kind.COUPLED_READINESS, WEB, DB)}
 
 
 def test_a_pod_that_can_not_serve_without_its_dependency_may_turn_unready() -> None:
-    assert not found(SILENT, requests(WEB, Failing(1, 6), refused(6, 20)), pods=[old_pod(WEB, unready=[6])])
+    assert not found(BLACKHOLE, requests(WEB, Failing(1, 6), refused(6, 20)), pods=[old_pod(WEB, unready=[6])])
 
 
 @pytest.mark.parametrize(
@@ -185,7 +185,7 @@ def test_a_caller_that_stays_down_after_a_pod_vanished_lacks_a_timeout_only_if_i
     assert found(GONE, requests(WEB, failing), pods=[old_pod(WEB)], restarted={WEB: True}) == {(kind, WEB, DB)}
 
 
-@pytest.mark.parametrize("planned", [SILENT, SLOW])
+@pytest.mark.parametrize("planned", [BLACKHOLE, SLOW])
 @pytest.mark.parametrize(("kills", "kind"), [(1, Kind.COUPLED_LIVENESS), (0, Kind.RESTARTS)])
 def test_only_the_event_of_the_kubelet_blames_a_restart_on_the_liveness_probe(
     planned: PlannedFault, kills: int, kind: Kind
@@ -195,12 +195,12 @@ def test_only_the_event_of_the_kubelet_blames_a_restart_on_the_liveness_probe(
 
 
 def test_a_restart_from_before_the_fault_is_not_due_to_it() -> None:
-    assert not found(SILENT, requests(WEB), pods=[old_pod(WEB, restarts=[-3])])
+    assert not found(BLACKHOLE, requests(WEB), pods=[old_pod(WEB, restarts=[-3])])
 
 
 def test_a_controller_may_exit_when_it_loses_the_api() -> None:
     shop = application(service(WEB), calls=f"{WEB}>{KUBERNETES_API}")
-    assert not found(fault(Stage.SILENT, f"{WEB}>{KUBERNETES_API}"), shop=shop, pods=[old_pod(WEB, restarts=[10])])
+    assert not found(fault(Stage.BLACKHOLE, f"{WEB}>{KUBERNETES_API}"), shop=shop, pods=[old_pod(WEB, restarts=[10])])
 
 
 @pytest.mark.parametrize(("serves", "ready", "is_coupled"), [("GET /", 23, True), ("GET /", 4, False), ("", 23, False)])
@@ -229,7 +229,7 @@ def test_a_hard_dependency_is_hidden_until_someone_writes_it_down(
     earlier_run = [Edge(*ends, Strength.HARD, "measured")]
     edges = [Edge(*ends, written, "manifest")] if written else []
     calls = find_calls(SHOP.services, written=edges, known=earlier_run, measured=earlier_run)
-    keys = found(SILENT, requests(WEB, failing), shop=dataclasses.replace(SHOP, calls=calls))
+    keys = found(BLACKHOLE, requests(WEB, failing), shop=dataclasses.replace(SHOP, calls=calls))
     assert keys == {(kind, WEB, DB) for kind in kinds}
 
 
@@ -240,7 +240,7 @@ def test_a_dependency_that_may_be_written_down_elsewhere_is_not_hidden(source: s
     routes = [call, Edge(f"Service {DB}", f"Service {WEB}", Strength.HARD, "Ingress", external_only=True)]
     api = [Edge(web, f"Service {KUBERNETES_API}", Strength.INFERRED, "observed")] if source == "API" else []
     calls = find_calls(services, written=routes if source == "route" else [], known=[call, *api], measured=[])
-    assert not found(SILENT, requests(WEB, Failing(1, 20)), shop=dataclasses.replace(SHOP, calls=calls))
+    assert not found(BLACKHOLE, requests(WEB, Failing(1, 20)), shop=dataclasses.replace(SHOP, calls=calls))
 
 
 def test_a_service_that_fails_with_one_that_it_is_not_known_to_call_has_a_hidden_dependency() -> None:

@@ -142,7 +142,7 @@ def test_a_journey_that_fails_with_a_single_pod_casts_no_doubt_on_the_other_targ
 @pytest.mark.parametrize("gone", ["services", "calls"])
 def test_a_suspect_that_disappears_before_its_repetition_stays_unconfirmed(gone: str) -> None:
     shop = application(service(WEB), service(DB), calls=f"{WEB}>{DB}")
-    run = Rehearsal(shop, Stage.SILENT).run(shows(requests(WEB, hanging(1, 20))), time_for=1)
+    run = Rehearsal(shop, Stage.BLACKHOLE).run(shows(requests(WEB, hanging(1, 20))), time_for=1)
     run.application = dataclasses.replace(shop, calls=[], services={} if gone == "services" else shop.services)
     run.run(shows())
     assert (len(run.faults), kinds(run), run.exit_code) == (1, ([], [WeaknessKind.MISSING_TIMEOUT]), 5)
@@ -150,7 +150,7 @@ def test_a_suspect_that_disappears_before_its_repetition_stays_unconfirmed(gone:
 
 def test_calls_that_shared_a_fault_in_which_a_journey_failed_are_blocked_again_alone() -> None:
     shop = dataclasses.replace(CALLERS, calls=[dataclasses.replace(call, expected=False) for call in CALLERS.calls])
-    run = Rehearsal(shop, Stage.SILENT).run(
+    run = Rehearsal(shop, Stage.BLACKHOLE).run(
         lambda planned: trial(planned, journey(*[Failing(1, 20)] * (f"{API}={DB}" in planned.victims)))
     )
     assert [weakness.key for weakness in run.findings.weaknesses.confirmed] == [
@@ -173,7 +173,7 @@ def test_failures_that_there_was_no_time_to_attribute_are_no_pass(cpu_wait: floa
 def test_a_bystander_has_a_hidden_dependency_only_if_it_fails_twice(failures: int, advice: list[WeaknessKind]) -> None:
     shop = application(service(WEB), service(API), service(DB), calls=f"{WEB}>{DB}")
     outages = iter([Failing(2, 12)] * failures)
-    run = Rehearsal(shop, Stage.SILENT).run(
+    run = Rehearsal(shop, Stage.BLACKHOLE).run(
         lambda planned: trial(planned, requests(WEB), requests(API, *islice(outages, 1)))
     )
     assert (len(run.faults), kinds(run)[0]) == (2, advice)
@@ -376,16 +376,16 @@ def test_a_worker_is_tested_only_if_a_journey_shows_what_it_does() -> None:
 @pytest.mark.parametrize(("functional", "omission"), [(True, Omission.NOT_MEASURED), (False, Omission.UNSUPPORTED)])
 def test_a_call_that_no_request_makes_is_not_tested(functional: bool, omission: Omission) -> None:
     shop = application(service(WEB), service(DB), calls=f"{WEB}>{DB}")
-    run = Rehearsal(shop, Stage.SILENT, Stage.SLOW, Stage.GONE)
+    run = Rehearsal(shop, Stage.BLACKHOLE, Stage.SLOW, Stage.GONE)
     run.run(shows(requests(WEB, functional=functional), unused=[f"{WEB}={DB}"]))
     assert (len(run.faults), run.findings.tested, run.findings.calls) == (1, {}, {})
-    assert {untested.test.stage: untested.omission for untested in run.untested}[Stage.SILENT] is omission
+    assert {untested.test.stage: untested.omission for untested in run.untested}[Stage.BLACKHOLE] is omission
 
 
 def test_a_worker_that_got_no_job_in_a_shared_fault_gets_a_fault_of_its_own() -> None:
     mailer = "shop/mailer"
     shop = application(service(WEB), worker(mailer), service(DB), calls=f"{WEB}>{DB} {mailer}>{DB}")
-    run = Rehearsal(shop, Stage.SILENT)
+    run = Rehearsal(shop, Stage.BLACKHOLE)
     run.run(
         lambda planned: trial(planned, requests(WEB), journey(), unused=[f"{mailer}={DB}"] * (len(planned.victims) > 1))
     )
@@ -403,7 +403,7 @@ def test_a_worker_that_got_no_job_in_a_shared_fault_gets_a_fault_of_its_own() ->
     ],
 )
 def test_only_a_request_of_the_user_shows_that_a_dependency_is_soft(sent: Requests, responses: list[Response]) -> None:
-    run = Rehearsal(application(service(WEB), service(DB), calls=f"{WEB}>{DB}"), Stage.SILENT).run(shows(sent))
+    run = Rehearsal(application(service(WEB), service(DB), calls=f"{WEB}>{DB}"), Stage.BLACKHOLE).run(shows(sent))
     assert [outcome.response for outcome in run.findings.calls.values()] == responses
 
 
@@ -455,15 +455,15 @@ def test_a_start_counts_only_if_the_dependency_was_out_of_reach(dependency: Requ
     [
         (Stage.SLOW, 30, [Failing(1, 20)], {Caveat.FAILED_WHILE_SLOW}),
         (Stage.SLOW, 30, [], set()),
-        (Stage.SILENT, 150, [], {Caveat.PROBE_NOT_AWAITED}),
-        (Stage.SILENT, 30, [], set()),
+        (Stage.BLACKHOLE, 150, [], {Caveat.PROBE_NOT_AWAITED}),
+        (Stage.BLACKHOLE, 30, [], set()),
     ],
 )
 def test_a_pass_says_what_it_does_not_mean(
     stage: Stage, probe_s: float, failing: list[Failing], caveats: set[Caveat]
 ) -> None:
     shop = application(service(WEB, probes_s=frozenset([probe_s])), service(DB), calls=f"{WEB}>{DB}")
-    run = Rehearsal(shop, Stage.SILENT, stage).run(shows(requests(WEB, *failing)))
+    run = Rehearsal(shop, Stage.BLACKHOLE, stage).run(shows(requests(WEB, *failing)))
     assert run.findings.caveats == {(caveat, WEB) for caveat in caveats}
 
 
@@ -472,7 +472,7 @@ def test_a_pod_that_had_no_time_to_start_is_neither_blamed_nor_passed(created: f
     shop = application(service(WEB, start_s=4), service(DB), calls=f"{WEB}>{DB}")
     pod = new_pod(WEB, 24)
     pod.created = created
-    run = Rehearsal(shop, Stage.SILENT, Stage.AWAY_AT_START).run(shows(requests(WEB), pods=[pod]))
+    run = Rehearsal(shop, Stage.BLACKHOLE, Stage.AWAY_AT_START).run(shows(requests(WEB), pods=[pod]))
     assert run.exit_code == code
 
 

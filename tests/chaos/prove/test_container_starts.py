@@ -52,7 +52,7 @@ def context(settings):
 
 @pytest.mark.parametrize(
     ("kind", "target", "waits"),
-    [(Stage.SILENT, f"{WEB}>{DB}", True), (Stage.GONE, f"{WEB}>{DB}", True), (Scenario.ROLLOUT, WEB, False)],
+    [(Stage.BLACKHOLE, f"{WEB}>{DB}", True), (Stage.GONE, f"{WEB}>{DB}", True), (Scenario.ROLLOUT, WEB, False)],
 )
 def test_prove_gives_up_a_fault_whose_liveness_probe_begins_too_late(api, context, kind, target, waits):
     start_probe(api.objects[f"{PODS}/web-2"], 600, time.time())
@@ -62,7 +62,7 @@ def test_prove_gives_up_a_fault_whose_liveness_probe_begins_too_late(api, contex
 def test_prove_waits_until_the_liveness_probe_has_begun(api, context):
     started = time.time() - 49
     start_probe(api.objects[f"{PODS}/web-2"], 50, started)
-    assert starts.await_liveness_probes(context, SHOP, fault(Stage.SILENT, f"{WEB}>{DB}"), remaining_s=60) == ""
+    assert starts.await_liveness_probes(context, SHOP, fault(Stage.BLACKHOLE, f"{WEB}>{DB}"), remaining_s=60) == ""
     assert time.time() >= started + 49.99
 
 

@@ -68,7 +68,7 @@ def test_the_errors_of_a_colleagues_deployment_are_no_hidden_dependency(deleted:
 
 
 @pytest.mark.parametrize(
-    ("unavailable", "omission"), [({}, Omission.NOT_MEASURED), ({Stage.SILENT: "rights"}, Omission.NOT_APPLICABLE)]
+    ("unavailable", "omission"), [({}, Omission.NOT_MEASURED), ({Stage.BLACKHOLE: "rights"}, Omission.NOT_APPLICABLE)]
 )
 def test_a_start_that_only_more_rights_could_judge_is_listed_with_those(
     unavailable: object, omission: Omission

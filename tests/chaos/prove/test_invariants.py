@@ -53,7 +53,7 @@ SHOP = application(
     is_whole=True,
     acceptance=Acceptance(accepts_advice=True),
 )
-SILENT, LOST = fault(Stage.SILENT, f"{WEB}>{DB}"), fault(Stage.LOST_RESPONSES, f"{WEB}>{DB}")
+BLACKHOLE, LOST = fault(Stage.BLACKHOLE, f"{WEB}>{DB}"), fault(Stage.LOST_RESPONSES, f"{WEB}>{DB}")
 BUYS_FROM_WEB = frozenset({WEB})
 
 
@@ -83,22 +83,22 @@ def by_kind(**failing: Failing) -> Callable[[PlannedFault], Trial]:
 def test_a_request_that_succeeds_while_a_dependency_refuses_must_not_fail_while_it_is_silent(
     failing: Failing, kinds: list[Kind]
 ) -> None:
-    assert found(trial(SILENT, requests(WEB, failing))) == [(Invariant.ISOLATION, kind, WEB, DB) for kind in kinds]
+    assert found(trial(BLACKHOLE, requests(WEB, failing))) == [(Invariant.ISOLATION, kind, WEB, DB) for kind in kinds]
 
 
 def test_a_response_that_comes_only_after_the_rollback_does_not_show_that_a_dependency_is_optional() -> None:
     assert not found(
-        trial(SILENT, requests(WEB, Failing(1, 16), Failing(16, 20, ProbeOutcome.OK, 200, 4), timeout_s=9))
+        trial(BLACKHOLE, requests(WEB, Failing(1, 16), Failing(16, 20, ProbeOutcome.OK, 200, 4), timeout_s=9))
     )
 
 
 @pytest.mark.parametrize("stage", [Stage.SLOW, Stage.LOST_RESPONSES])
 @pytest.mark.parametrize(("is_needed", "code"), [(False, 1), (True, 0)])
-def test_only_requests_that_outlast_a_silence_must_outlast_overlapping_calls(
+def test_only_requests_that_outlast_a_blackhole_must_outlast_overlapping_calls(
     stage: Stage, is_needed: bool, code: int
 ) -> None:
-    failing = {stage.name.lower(): Failing(3, 9), **({"silent": Failing(1, 20)} if is_needed else {})}
-    run = Rehearsal(SHOP, Stage.SILENT, stage).run(by_kind(**failing))
+    failing = {stage.name.lower(): Failing(3, 9), **({"blackhole": Failing(1, 20)} if is_needed else {})}
+    run = Rehearsal(SHOP, Stage.BLACKHOLE, stage).run(by_kind(**failing))
     assert (keys(run), run.exit_code) == ([(Kind.NOT_ISOLATED, WEB, DB)] * code, code)
 
 
@@ -153,7 +153,7 @@ def test_a_check_that_holds_on_only_some_replicas_does_not_hold(answers: list[bo
 def test_no_cause_adds_or_removes_a_violation(monkeypatch: pytest.MonkeyPatch) -> None:
     trials = [
         trial(fault(Scenario.ROLLOUT, WEB), requests(WEB, Failing(5, 14)), pods=[new_pod(WEB, 5)]),
-        trial(SILENT, requests(WEB), pods=[old_pod(WEB, restarts=[9])], liveness_kills={f"{WEB}-old": 1}),
+        trial(BLACKHOLE, requests(WEB), pods=[old_pod(WEB, restarts=[9])], liveness_kills={f"{WEB}-old": 1}),
         trial(fault(Stage.GONE, f"{WEB}>{DB}"), requests(WEB, hanging(1)), restarted={WEB: True}),
     ]
     explained = [violation for recorded in trials for violation in found(recorded)]
@@ -223,7 +223,7 @@ def test_a_probe_that_needs_a_dependency_and_so_needs_dns_is_one_weakness_unless
 
     monkeypatch.setattr(Acceptance, "of_weakness", of_weakness)
     pods = [old_pod(WEB, restarts=[9])]
-    run = Rehearsal(SHOP, Stage.SILENT, Stage.DNS).run(lambda planned: trial(planned, requests(WEB), pods=pods))
+    run = Rehearsal(SHOP, Stage.BLACKHOLE, Stage.DNS).run(lambda planned: trial(planned, requests(WEB), pods=pods))
     assert keys(run) == [(Kind.RESTARTS, WEB, dependency) for dependency in dependencies]
 
 
@@ -247,7 +247,7 @@ def test_a_run_without_crashes_says_so(kinds: list[Any], is_noted: bool) -> None
     assert (note in prove_text.notes(run.findings, [])) is is_noted
 
 
-def test_failures_under_load_are_no_pass_without_a_silence_that_tells_who_needs_the_dependency() -> None:
+def test_failures_under_load_are_no_pass_without_a_blackhole_that_tells_who_needs_the_dependency() -> None:
     assert Rehearsal(SHOP, Stage.LOST_RESPONSES).run(by_kind(lost_responses=Failing(3, 9))).exit_code == 5
 
 
@@ -294,7 +294,7 @@ def test_a_generated_test_makes_the_calls_overlap_as_the_run_did(planned: Planne
 
 
 def test_the_last_fault_is_watched_once_and_an_unhealthy_cluster_gets_no_further_fault() -> None:
-    results, pending, done = [result_of(SHOP, trial(SILENT))], Plan([LOST], []), Plan([], [])
+    results, pending, done = [result_of(SHOP, trial(BLACKHOLE))], Plan([LOST], []), Plan([], [])
     assert next_step(pending, results, [], has_watched=False) is LOST
     assert [type(next_step(done, results, [], has_watched=watched)) for watched in (False, True)] == [Watch, End]
     assert isinstance(next_step(pending, results, ["a pod is not Ready"], has_watched=False), End)

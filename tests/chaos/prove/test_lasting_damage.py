@@ -149,17 +149,17 @@ def test_errors_that_end_whenever_a_new_pod_is_ready_are_not_ready_too_early() -
 @pytest.mark.parametrize(("fail_on_advice", "code"), [(False, 0), (True, 1)])
 def test_a_long_timeout_fails_a_run_only_if_the_policy_asks(fail_on_advice: bool, code: int) -> None:
     shop = replace(SHOP, acceptance=Acceptance.of(Profile(fail_on_advice=fail_on_advice), date.min))
-    run = Rehearsal(shop, Stage.SILENT).run(lambda planned: trial(planned, requests(WEB, hanging(1, 20))))
+    run = Rehearsal(shop, Stage.BLACKHOLE).run(lambda planned: trial(planned, requests(WEB, hanging(1, 20))))
     assert (keys(run), run.exit_code) == ([(WeaknessKind.MISSING_TIMEOUT, WEB, DB)], code)
 
 
 def test_advice_on_a_timeout_does_not_excuse_a_caller_that_hangs_for_good() -> None:
     def record(planned: PlannedFault) -> Trial:
-        if planned.kind is Stage.SILENT:
+        if planned.kind is Stage.BLACKHOLE:
             return trial(planned, requests(WEB, hanging(1, 20)))
         return trial(planned, requests(WEB, hanging(1)), restarted={WEB: True})
 
-    run = Rehearsal(SHOP, Stage.SILENT, Stage.GONE).run(record)
+    run = Rehearsal(SHOP, Stage.BLACKHOLE, Stage.GONE).run(record)
     assert ([weakness.accepted_by for weakness in run.findings.weaknesses.confirmed], run.exit_code) == (
         [ADVICE, ""],
         1,
@@ -167,7 +167,9 @@ def test_advice_on_a_timeout_does_not_excuse_a_caller_that_hangs_for_good() -> N
 
 
 def test_advice_does_not_hide_a_gap_in_the_measurement() -> None:
-    run = rehearse(Stage.SILENT, f"{WEB}={DB}", requests(WEB, hanging(1, 20)), work={"buy": Settlement(9, 0, "hung")})
+    run = rehearse(
+        Stage.BLACKHOLE, f"{WEB}={DB}", requests(WEB, hanging(1, 20)), work={"buy": Settlement(9, 0, "hung")}
+    )
     assert ([weakness.accepted_by for weakness in run.findings.weaknesses.confirmed], run.exit_code) == ([ADVICE], 5)
 
 

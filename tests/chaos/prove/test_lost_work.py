@@ -28,7 +28,7 @@ def rehearse(first_lost_at: Mapping[str, float | None]) -> Rehearsal:
         return trial(planned, requests(WEB), journey(), work={"buy": losses[0]} if losses else {})
 
     shop = application(service(WEB, replicas=2), service(QUEUE), calls=f"{WEB}>{QUEUE}", is_whole=True)
-    return Rehearsal(shop, Stage.CRASH, Stage.SILENT).run(record)
+    return Rehearsal(shop, Stage.CRASH, Stage.BLACKHOLE).run(record)
 
 
 @pytest.mark.parametrize(

@@ -73,7 +73,7 @@ def test_every_workload_is_disrupted_itself_and_not_with_its_dependency(scenario
 def test_a_dependency_goes_through_every_stage_unless_it_is_outside_the_namespace() -> None:
     made = plan(application(service("web"), service("db"), calls="web>db web>other/db"), *Stage)
     assert {stage: targets(made, stage) for stage in Stage if targets(made, stage)} == {
-        **{stage: ["web=db", "web=other/db"] for stage in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES)},
+        **{stage: ["web=db", "web=other/db"] for stage in (Stage.BLACKHOLE, Stage.SLOW, Stage.LOST_RESPONSES)},
         **{stage: ["db"] for stage in (Stage.GONE, Stage.AWAY_AT_START)},
     }
     assert {untested.omission for untested in made.untested} == {Omission.UNSUPPORTED}
@@ -120,12 +120,12 @@ def test_only_services_that_do_not_need_each_other_share_a_pod_kill(calls: str, 
 )
 def test_calls_share_a_fault_only_if_each_failure_has_one_cause(calls: str, count: int) -> None:
     shop = application(*map(service, ("web", "api", "db", "cache")), calls=calls)
-    assert len(plan(shop, Stage.SILENT).faults) == count
+    assert len(plan(shop, Stage.BLACKHOLE).faults) == count
 
 
 def test_a_subject_that_must_be_alone_shares_no_fault() -> None:
     shop = application(*map(service, ("web", "api", "db")), calls="web>db api>db")
-    assert len(plan(shop, Stage.SILENT, alone={shop.calls[0].test(Stage.SILENT)}).faults) == 2
+    assert len(plan(shop, Stage.BLACKHOLE, alone={shop.calls[0].test(Stage.BLACKHOLE)}).faults) == 2
 
 
 def test_the_store_needs_at_most_a_third_of_one_fault_per_subject() -> None:
@@ -135,7 +135,7 @@ def test_the_store_needs_at_most_a_third_of_one_fault_per_subject() -> None:
     store = application(*services, calls=STORE_CALLS.replace("catalog>tax", "catalog~tax"))
     made = plan(store)
     assert not made.untested
-    assert len(targets(made, Stage.SILENT)) == 3  # checkout has three dependencies
+    assert len(targets(made, Stage.BLACKHOLE)) == 3  # checkout has three dependencies
     assert 3 * len(made.faults) <= len(store.tests())
 
 
@@ -152,7 +152,7 @@ def test_every_subject_is_accounted_for_once_and_no_shared_fault_is_ambiguous(se
     assert Counter([*planned, *(untested.test for untested in made.untested)]) == Counter(shop.tests())
     assert made.seconds <= seconds
     for fault in made.faults:
-        blocked = [shop.call(call_subject) for call_subject in fault.tests if fault.kind is Stage.SILENT]
+        blocked = [shop.call(call_subject) for call_subject in fault.tests if fault.kind is Stage.BLACKHOLE]
         for first, second in permutations((target.partition("=")[0] for target in fault.victims), 2):
             assert second not in shop.needs(first, blocked=blocked)
 
@@ -198,10 +198,10 @@ def test_a_repetition_comes_before_all_else() -> None:
 @pytest.mark.parametrize("start_failed", [True, False], ids=["it failed", "it was not tested"])
 def test_a_later_run_too_learns_what_a_caller_serves_alone_before_it_judges_its_start(start_failed: bool) -> None:
     shop = application(service("web"), service("db"), calls="web>db")
-    silent, away = map(shop.calls[0].test, (Stage.SILENT, Stage.AWAY_AT_START))
+    silent, away = map(shop.calls[0].test, (Stage.BLACKHOLE, Stage.AWAY_AT_START))
     earlier = {silent: result(silent, 1)} | ({away: result(away, 2, Verdict.FAIL)} if start_failed else {})
-    made = plan(shop, Stage.SILENT, Stage.AWAY_AT_START, results=earlier)
-    assert [fault.kind for fault in made.faults] == [Stage.SILENT, Stage.AWAY_AT_START]
+    made = plan(shop, Stage.BLACKHOLE, Stage.AWAY_AT_START, results=earlier)
+    assert [fault.kind for fault in made.faults] == [Stage.BLACKHOLE, Stage.AWAY_AT_START]
 
 
 def test_a_fault_that_does_not_fit_is_left_out_and_shorter_ones_still_run() -> None:

@@ -148,7 +148,7 @@ def test_a_dependency_in_another_namespace_is_never_hit(namespace):
     constraints = planner.Constraints(unavailable=dict(scope.unrequested(run.settings, run.scope).items()))
     plan = planner.make_plan(application, application.tests(), constraints)
     assert {fault.kind for fault in plan.faults if "platform/db" in fault.victims[0]} == {
-        Stage.SILENT,
+        Stage.BLACKHOLE,
         Stage.SLOW,
         Stage.LOST_RESPONSES,
     }

@@ -121,13 +121,13 @@ def test_a_few_successes_do_not_pass_the_test_of_one_bad_replica(is_flapping: bo
     assert ("consistently(client.succeeding" in text, "import Chaos, consistently" in text) == (is_flapping,) * 2
 
 
-def test_a_silence_lasts_well_beyond_the_time_that_it_took_to_harm_a_pod() -> None:
-    silence = trial(fault(Stage.SILENT, f"{WEB}>{DB}"), PAGE, pods=[old_pod(WEB, unready=[24])])
-    [occurrence] = diagnose(silence, SHOP)
+def test_a_blackhole_lasts_well_beyond_the_time_that_it_took_to_harm_a_pod() -> None:
+    blackhole = trial(fault(Stage.BLACKHOLE, f"{WEB}>{DB}"), PAGE, pods=[old_pod(WEB, unready=[24])])
+    [occurrence] = diagnose(blackhole, SHOP)
     assert "time.sleep(max(36, probes_s + 3))" in reproducers.source(SHOP, occurrence, Settings())
 
 
-@pytest.mark.parametrize("of", [Stage.SILENT, Stage.SLOW, Stage.DNS, Stage.GONE])
+@pytest.mark.parametrize("of", [Stage.BLACKHOLE, Stage.SLOW, Stage.DNS, Stage.GONE])
 @pytest.mark.parametrize("kind", [WeaknessKind.COUPLED_LIVENESS, WeaknessKind.RESTARTS, WeaknessKind.COUPLED_READINESS])
 def test_the_test_of_a_probe_injects_only_once_the_probe_runs(kind: WeaknessKind, of: Stage) -> None:
     text = source(kind, of, requests=PAGE)

@@ -30,7 +30,7 @@ def test_a_daemon_set_without_a_service_is_rolled_out_and_loses_a_pod(namespace:
 @pytest.mark.parametrize(
     ("dependency", "stages"),
     [
-        (service("shop/db"), {Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES, Stage.GONE}),
+        (service("shop/db"), {Stage.BLACKHOLE, Stage.SLOW, Stage.LOST_RESPONSES, Stage.GONE}),
         (worker("shop/db"), {Stage.GONE}),
     ],
     ids=["with a Service", "without"],
@@ -49,8 +49,8 @@ def test_a_call_to_single_pods_is_tested_as_far_as_it_can_be(dependency: Service
 
 
 @pytest.mark.parametrize(("probes_s", "hold_s"), [({4}, 14), ({31, 95}, 98), ({31, 300}, 34)])
-def test_a_silence_outlasts_the_probes_that_can_fail_in_it(probes_s: set[float], hold_s: float) -> None:
-    assert durations.hold_s(service("shop/web", probes_s=frozenset(probes_s)), Stage.SILENT) == hold_s
+def test_a_blackhole_outlasts_the_probes_that_can_fail_in_it(probes_s: set[float], hold_s: float) -> None:
+    assert durations.hold_s(service("shop/web", probes_s=frozenset(probes_s)), Stage.BLACKHOLE) == hold_s
 
 
 def test_a_measurement_does_not_hide_that_a_call_goes_to_single_pods() -> None:

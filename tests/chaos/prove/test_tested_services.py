@@ -64,7 +64,7 @@ def test_a_connect_does_not_measure_a_service_that_fails_every_http_request() ->
         pytest.param(CHAIN, KILL_API, requests(WEB, BLIP), {API}, id="the caller fails with it"),
         pytest.param(CHAIN, KILL_API, requests(WEB), set(), id="the caller may not use it"),
         pytest.param(CHAIN, KILL_API, health_checks(WEB, BLIP), set(), id="the caller's health check fails"),
-        pytest.param(CHAIN, fault(Stage.SILENT, f"{WEB}>{API}"), requests(WEB, BLIP), {WEB, API}, id="a silence"),
+        pytest.param(CHAIN, fault(Stage.BLACKHOLE, f"{WEB}>{API}"), requests(WEB, BLIP), {WEB, API}, id="a silence"),
         pytest.param(APART, KILL_API, journey(BLIP), {API}, id="a journey fails with it"),
         pytest.param(APART, KILL_API, journey(), set(), id="a journey may go elsewhere"),
         pytest.param(APART, fault(Scenario.POD, API, WEB), journey(BLIP), set(), id="a shared fault"),

@@ -77,7 +77,7 @@ def test_an_accepted_outage_stops_nothing():
 
 def test_neither_a_users_test_nor_a_fault_without_a_limit_is_stopped():
     assert not stops(requests(DB, Failing(1)), settings=Settings(must_survive=True))
-    assert not stops(requests(WEB, Failing(1)), planned=fault(Stage.SILENT, f"{WEB}>{DB}"))
+    assert not stops(requests(WEB, Failing(1)), planned=fault(Stage.BLACKHOLE, f"{WEB}>{DB}"))
 
 
 def test_a_stopped_fault_confirms_its_weakness_without_a_second_outage():

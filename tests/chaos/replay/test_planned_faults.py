@@ -50,7 +50,7 @@ def test_an_objective_counts_only_without_a_dependency_that_is_not_needed(power_
     verdicts = []
     for calls in ("web>db", "web~db"):
         shop = application(service("web"), service("db"), calls=calls)
-        history = fault_history.of_fault(shop, fault(Stage.SILENT, "web>db"), blocks=[block], trial=None)
+        history = fault_history.of_fault(shop, fault(Stage.BLACKHOLE, "web>db"), blocks=[block], trial=None)
         shown, _ = fault_history.judged(history, block.policy)
         verdicts.append(shown.result().verdict)
     assert verdicts == [PASS, verdict]

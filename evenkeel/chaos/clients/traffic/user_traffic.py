@@ -144,8 +144,8 @@ class UserTraffic:
             problems.append(TOO_MANY_NAMES)
         if is_cpu_bound(statuses):
             problems.append(f"Locust uses a whole core: {CPU_HINT}")
-        if recording.statuses and (silent_s := min(self._stopped, clock.now()) - recording.until) > MAX_SAMPLE_WAIT_S:
-            problems.append(f"Locust reported nothing in the last {silent_s:.0f} s")
+        if recording.statuses and (gap_s := min(self._stopped, clock.now()) - recording.until) > MAX_SAMPLE_WAIT_S:
+            problems.append(f"Locust reported nothing in the last {gap_s:.0f} s")
         return CallHistory(
             sorted(calls, key=lambda call: call.start),
             start,

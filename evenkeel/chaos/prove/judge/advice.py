@@ -1,8 +1,7 @@
 """Finds advice: design choices that a fault has revealed, but that harm no request beyond the fault itself.
 
 A `trial` is the record of one fault, and a `scene` is its part about one service. An occurrence is a weakness or advice
-as one fault has shown it. A silence is the fault that drops a service's calls to one dependency.
-"""
+as one fault has shown it."""
 
 from __future__ import annotations
 
@@ -27,14 +26,14 @@ def of_scene(scene: Scene, violations: Collection[Occurrence]) -> Iterator[Occur
     """Yield the advice for a scene. `violations` are the violations of invariants that were found in the scene."""
     if scene.trial.fault.kind is Stage.AWAY_AT_START:
         yield from _coupled_start(scene)
-    elif scene.trial.fault.kind is Stage.SILENT:
+    elif scene.trial.fault.kind is Stage.BLACKHOLE:
         yield from _long_timeout(scene)
         if not any(violation.weakness.invariant is Invariant.ISOLATION for violation in violations):
             yield from _undeclared_dependency(scene)
 
 
 def _long_timeout(scene: Scene) -> Iterator[Occurrence]:
-    """Yield advice if requests hung during a silence, which means that the caller's timeout is long or missing."""
+    """Yield advice if requests hung during a blackhole, which means that the caller's timeout is long or missing."""
     trial, caller = scene.trial, scene.service
     # If the caller gets no real requests, a hang shows only in the services that call the caller.
     is_visible = any(requests.may_be_real for requests in trial.of([caller]))

@@ -1,7 +1,7 @@
 """Names the cause of a violation if the evidence rules out the others. No cause adds or removes a violation.
 
 A violation is an `Occurrence`: a broken invariant as one fault has shown it. The `scene` is the record of that fault
-for one service. A `Requests` object is one client with its calls. A silence is the fault that drops a service's calls
+for one service. A `Requests` object is one client with its calls. A blackhole is the fault that drops a service's calls
 to one dependency, and then refuses them for its last seconds.
 """
 
@@ -89,12 +89,13 @@ def _of_restarts(scene: Scene, violation: Occurrence) -> Cause | None:
 
 
 def _of_harm_to_independent_requests(scene: Scene, _: Occurrence) -> Cause | None:
-    """Return why a silence harmed requests that don't need the dependency: a missing timeout or a slow fallback.
+    """Return why a blackhole harmed requests that don't need the dependency: a missing timeout or a slow fallback.
 
-    Only the first seconds of the silence are used. A later request may be slow because it waits behind other requests.
+    Only the first seconds of the blackhole are used. A later request may be slow because it waits behind other
+    requests.
     """
     trial = scene.trial
-    if trial.fault.kind is not Stage.SILENT:
+    if trial.fault.kind is not Stage.BLACKHOLE:
         return None
     hanging = needs.hanging(trial, scene.service, scene.first_trouble(scene.service) - PROPAGATION_S)
     if hanging is not None and hanging in needs.independent(scene):

@@ -42,7 +42,7 @@ class Caveat(Enum):
     FAILED_WHILE_SLOW = auto()  # requests failed while the dependency was slow
     OTHER_SERVICES = auto()  # the pods have another Service that got no request
     OTHER_PORTS = auto()  # the Service has ports that got no request
-    PROBE_NOT_AWAITED = auto()  # a liveness or readiness probe takes longer to fail than the silence lasted
+    PROBE_NOT_AWAITED = auto()  # a liveness or readiness probe takes longer to fail than the blackhole lasted
     NO_CRASH = auto()  # the fault removed a pod, which does not test the restart of a container
     NO_OVERLAP = auto()  # a journey made no overlapping calls, although the scenario has a burst
     SHARED_PORT = auto()  # several IP addresses with the same port were disturbed together
@@ -67,8 +67,8 @@ def omission(
             return Untested(test, Omission.UNSUPPORTED, NO_LOOKUP)
         if application.call(test).to_pods:
             return Untested(test, Omission.UNSUPPORTED, "no call to its pods went to a port of its Service")
-        # Only a silence must hit a packet, because a caller that only receives has nothing to delay.
-        is_missed = has_users_requests and test.stage is Stage.SILENT
+        # Only a blackhole must hit a packet, because a caller that only receives has nothing to delay.
+        is_missed = has_users_requests and test.stage is Stage.BLACKHOLE
         return Untested(test, Omission.NOT_MEASURED if is_missed else Omission.UNSUPPORTED, UNUSED)
 
     # Collect the reasons why the measurement is incomplete.
@@ -240,7 +240,9 @@ def caveats(application: Application, trial: Trial, test: PlannedTest) -> Iterat
     probed_ports = {urlsplit(requests.probe.url).port for requests in trial.of([test.service]) if requests.probe}
     if 0 < len(probed_ports) < service.ports:
         yield Caveat.OTHER_PORTS
-    if test.stage is Stage.SILENT and max(service.probes_s, default=0.0) > durations.hold_s(service, Stage.SILENT):
+    if test.stage is Stage.BLACKHOLE and max(service.probes_s, default=0.0) > durations.hold_s(
+        service, Stage.BLACKHOLE
+    ):
         yield Caveat.PROBE_NOT_AWAITED
     if test.dependency and len(possible_aliases(application, test)) > 1:
         yield Caveat.SHARED_PORT

@@ -1,6 +1,6 @@
 """Collects what the faults of a run have shown, and what they have left untested.
 
-A `trial` is the record of one fault. A shared fault hits several victims at once. A silence is the fault that drops a
+A `trial` is the record of one fault. A shared fault hits several victims at once. A blackhole is the fault that drops a
 service's calls to one dependency, and so shows which requests need it.
 """
 
@@ -52,7 +52,7 @@ from evenkeel.chaos.prove.judge.repetition import is_repeated_by_rollback
 from evenkeel.chaos.prove.judge.scene import Scene
 from evenkeel.chaos.prove.judge.trial import Occurrence, Trial
 from evenkeel.chaos.prove.plan.model import Application, PlannedFault, ServiceCall
-from evenkeel.chaos.prove.plan.scenarios import JUDGED_BY_SILENCE
+from evenkeel.chaos.prove.plan.scenarios import JUDGED_BY_BLACKHOLE
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report.plan import describe_weakness
 
@@ -76,7 +76,7 @@ class Findings:
     overloads: int = 0
     _conclusions: list[Conclusion] = field(default_factory=list)
     _results: list[Result] = field(default_factory=list)  # of `_conclusions`, without the checks for weaknesses
-    _silenced: dict[tuple[str, str], ServiceCall] = field(default_factory=dict)  # the calls that have had a silence
+    _blackholed: dict[tuple[str, str], ServiceCall] = field(default_factory=dict)  # the calls that have had a blackhole
     _steady: set[str] = field(default_factory=set)  # services that have responded
     _unclear: set[PlannedTest] = field(default_factory=set)  # their fault overloaded the cluster
     _attempts: Counter[PlannedTest] = field(default_factory=Counter)
@@ -125,7 +125,7 @@ class Findings:
     def with_lessons(self, application: Application) -> Application:
         """Return the application with what the faults so far have shown about its calls.
 
-        Each call gets the requests that worked without the dependency in its silence, and whether the caller is
+        Each call gets the requests that worked without the dependency in its blackhole, and whether the caller is
         confirmed not to recover from losing it. Each overload also halves the number of workloads that may start pods
         at the same time.
         """
@@ -137,8 +137,8 @@ class Findings:
         calls = [
             dataclasses.replace(
                 call,
-                serves=self._silenced.get(call.ends, call).serves,
-                not_needed_by=self._silenced.get(call.ends, call).not_needed_by,
+                serves=self._blackholed.get(call.ends, call).serves,
+                not_needed_by=self._blackholed.get(call.ends, call).not_needed_by,
                 breaks_caller=call.ends in breaking,
             )
             for call in application.calls
@@ -270,14 +270,14 @@ class Findings:
         is_unmeasured = omission is not None and omission.omission is Omission.NOT_MEASURED
         if test.stage is Stage.AWAY_AT_START and not is_unmeasured:
             omission = self._doubt_about_start(application, trial, test) or omission
-        if test.stage in JUDGED_BY_SILENCE:
+        if test.stage in JUDGED_BY_BLACKHOLE:
             omission = omission or self._doubt_about_isolation(application, trial, test)
         verdicts = [self._results[-1].verdict]
         if is_waived:
             verdicts.append(Verdict.WAIVED)
         verdicts += self.weaknesses.compare_repetition(application, test, seen, omission)
         self.suspect(application, seen)
-        if test.stage is Stage.SILENT:
+        if test.stage is Stage.BLACKHOLE:
             self._add_call(application, trial, test, is_measured=omission is None)
         if test in self.weaknesses.suspected:
             return  # the repetition will decide
@@ -300,7 +300,8 @@ class Findings:
     def _doubt_about_start(self, application: Application, trial: Trial, test: PlannedTest) -> Untested | None:
         """Return why the fault has not shown whether the caller can start without its dependency, or None if it has.
 
-        A new pod that did not start can be judged only if a silence has shown whether running pods need the dependency.
+        A new pod that did not start can be judged only if a blackhole has shown whether running pods need the
+        dependency.
 
         There is no doubt if a new pod became Ready before the rollback (`trial.lifted`).
         """
@@ -309,18 +310,18 @@ class Findings:
             return None
         if not advice.started_without(trial, application, call):
             return Untested(test, Omission.NOT_MEASURED, "the dependency came back before a new pod had time to start")
-        if call.ends in self._silenced:
+        if call.ends in self._blackholed:
             return None
-        if reason := application.unavailable.get(Stage.SILENT):
+        if reason := application.unavailable.get(Stage.BLACKHOLE):
             return Untested(test, Omission.NOT_APPLICABLE, reason)
         reason = "a new pod did not start, and no silence has shown whether it can serve alone"
         return Untested(test, Omission.NOT_MEASURED, reason)
 
     def _doubt_about_isolation(self, application: Application, trial: Trial, test: PlannedTest) -> Untested | None:
-        """Return an omission if requests failed, and no silence has shown yet whether they need the dependency."""
+        """Return an omission if requests failed, and no blackhole has shown yet whether they need the dependency."""
         scene = Scene.of_call(trial, application, test)
         has_failures = any(map(trial.failures, (*trial.of([scene.service]), *scene.own_clients)))
-        if not has_failures or application.call(test).ends in self._silenced:
+        if not has_failures or application.call(test).ends in self._blackholed:
             return None
         reason = "requests failed, and no silence has shown whether they need the dependency"
         return Untested(test, Omission.NOT_MEASURED, reason)
@@ -331,12 +332,12 @@ class Findings:
         Those are the other faults on a call that no request makes, and further abrupt losses of a dependency from which
         the caller is already known not to recover.
         """
-        if test.stage is Stage.SILENT and trial.fault.victim_of(test) in trial.unused:
+        if test.stage is Stage.BLACKHOLE and trial.fault.victim_of(test) in trial.unused:
             unused = application.call(test)
             # Another workload of the caller may still need the dependency.
             is_needed = unused.to_pods or test.workload
             losses = [] if is_needed else application.by_workload(unused.test(application.loss_stage(unused)))
-            for other in (*(replace(test, stage=stage) for stage in JUDGED_BY_SILENCE), *losses):
+            for other in (*(replace(test, stage=stage) for stage in JUDGED_BY_BLACKHOLE), *losses):
                 self.unmeasured[other] = Untested(other, Omission.UNSUPPORTED, coverage.UNUSED)
         for call in self.with_lessons(application).calls:
             stages = map(call.test, (application.loss_stage(call), Stage.LOST_RESPONSES))
@@ -401,10 +402,10 @@ class Findings:
                     self._measured_cells[PlannedTest(row.name, cell.scenario)] = measured
 
     def _add_call(self, application: Application, trial: Trial, test: PlannedTest, *, is_measured: bool) -> None:
-        """Record what a silence has shown: which requests work without the dependency, and whether it is hard."""
+        """Record what a blackhole has shown: which requests work without the dependency, and whether it is hard."""
         call, scene = application.call(test), Scene.of_call(trial, application, test)
         served = needs.served(trial, call.caller)
-        self._silenced[call.ends] = dataclasses.replace(
+        self._blackholed[call.ends] = dataclasses.replace(
             call,
             serves=served.label if served else "",
             not_needed_by=frozenset(requests.name for requests in needs.independent(scene)),

@@ -1,8 +1,9 @@
 """Tells from a fault on a service's calls which requests need the dependency, and which can do without it.
 
 A `trial` is the record of one fault, and a `scene` is its part about one service. The fault is in place from
-`trial.in_place` to `trial.lifted`. A silence is the fault that drops the calls to the dependency, and then refuses them
-for its last seconds. A `Requests` object is one client with its calls. It is real if it is more than a health check.
+`trial.in_place` to `trial.lifted`. A blackhole is the fault that drops the calls to the dependency, and then refuses
+them for its last seconds. A `Requests` object is one client with its calls. It is real if it is more than a health
+check.
 """
 
 from __future__ import annotations
@@ -19,20 +20,20 @@ from evenkeel.chaos.prove.judge.scene import Scene
 from evenkeel.chaos.prove.judge.trial import MIN_CALLS, Requests, Trial, mostly, outcome
 from evenkeel.chaos.prove.plan.durations import FINAL_REFUSAL_S, PROPAGATION_S
 
-UNQUEUED_S = 3.0  # for this long after a silence begins, requests are assumed not to queue behind each other
+UNQUEUED_S = 3.0  # for this long after a blackhole begins, requests are assumed not to queue behind each other
 LAST_CALLS_S = 1.0  # calls that begin this close to the rollback are ignored, because they may end after it
 FAILING_SHARE = 0.2  # the share of a client's calls that must fail to show that it needs the dependency
 
 
 def independent(scene: Scene) -> list[Requests]:
-    """Return the real requests that a silence has shown not to need the scene's dependency.
+    """Return the real requests that a blackhole has shown not to need the scene's dependency.
 
-    A silence ends with a refusal. A request that succeeds then does not need the dependency, even if it failed while
-    calls were kept waiting. Other faults on the same call use what its silence has shown.
+    A blackhole ends with a refusal. A request that succeeds then does not need the dependency, even if it failed while
+    calls were kept waiting. Other faults on the same call use what its blackhole has shown.
     """
     trial = scene.trial
     real = [requests for requests in (*trial.of([scene.service]), *scene.own_clients) if requests.may_be_real]
-    if trial.fault.kind is not Stage.SILENT:
+    if trial.fault.kind is not Stage.BLACKHOLE:
         known = scene.application.call(scene.test).not_needed_by
         return [requests for requests in real if requests.name in known]
     late = falling_back_late(scene)
@@ -40,7 +41,7 @@ def independent(scene: Scene) -> list[Requests]:
 
 
 def _succeeds_without(trial: Trial, requests: Requests) -> bool:
-    """Return whether all calls of a client succeeded, either throughout the silence or during its final refusal.
+    """Return whether all calls of a client succeeded, either throughout the blackhole or during its final refusal.
 
     The period must have at least `MIN_CALLS` calls, and that many must have ended before the rollback.
     """

@@ -326,7 +326,7 @@ def _hold(occurrence: Occurrence, caller: Service) -> str:
     If a probe of the container does the harm, the fault outlasts the probes that the pods have when the test runs.
     """
     kind = occurrence.weakness.kind
-    if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK) and occurrence.test.stage is Stage.SILENT:
+    if kind in (Kind.MISSING_TIMEOUT, Kind.SLOW_FALLBACK) and occurrence.test.stage is Stage.BLACKHOLE:
         return f"time.sleep({durations.MIN_HOLD_S:.0f})"  # later requests may queue behind calls that do time out
     # A container that its liveness probe kills needs time to stop before the restart shows.
     stop_s = caller.stop_s if kind is Kind.COUPLED_LIVENESS else 0.0

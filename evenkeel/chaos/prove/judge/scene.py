@@ -1,6 +1,6 @@
 """A scene is the part of a trial that concerns one service. Invariants, causes and advice each examine a scene.
 
-A trial is the record of one fault. A victim is what the fault hits, and a shared
+A trial is the record of one fault. A shared
 fault has several. A `Requests` object is one client with its calls: a probe of one `service`, or the user's own code
 (`is_users`). A journey's `entries` are the services to which it connects, and are empty if that is unknown.
 """
@@ -101,8 +101,8 @@ class Scene:
     def rivals(self, service: str) -> frozenset[str]:
         """Return the fault's other victims that may have disturbed a service."""
         fault = self.trial.fault
-        if fault.kind is Stage.SILENT and service == self.test.service:
-            return frozenset()  # the callers in a shared silence can't reach each other
+        if fault.kind is Stage.BLACKHOLE and service == self.test.service:
+            return frozenset()  # the callers in a shared blackhole can't reach each other
         return self.application.suspects(fault, service) - {fault.victim_of(self.test)}
 
     def loses_several(self, service: str) -> bool:

@@ -1,4 +1,4 @@
-"""Decides from a silence whether a dependency is hard or soft. Audits read the result from a file."""
+"""Decides from a blackhole whether a dependency is hard or soft. Audits read the result from a file."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from evenkeel.chaos.prove.judge.scene import Scene, summary, suspects
 
 
 def measure(scene: Scene) -> DependencyOutcome | None:
-    """Return how the caller behaved during a silence of its dependency, or None if the trial does not show that.
+    """Return how the caller behaved during a blackhole of its dependency, or None if the trial does not show that.
 
-    A silence is a fault that drops the caller's packets to the dependency. The dependency is hard if a client's
+    The dependency is hard if a client's
     requests hang or fail meanwhile. It counts as soft only if the policy defines a probe for the caller, and every
     relevant call has succeeded.
     """

@@ -33,9 +33,10 @@ LONG_BASELINE_S = 20.0
 MIN_OBSERVATION_S = 10.0
 MAX_NODE_OBSERVATION_S = 460.0  # as in the faults that cut the power of a worker or a zone
 MAX_CONTROL_PLANE_OBSERVATION_S = 90.0
-MIN_HOLD_S = 14.0  # long enough for the first requests of a silence to reach a probe pod's timeout
+MIN_HOLD_S = 14.0  # long enough for the first requests of a blackhole to reach a probe pod's timeout
 MAX_HOLD_S = 100.0
-# How long refused calls are observed at the end of a silence. They begin a second earlier, so queued requests can end.
+# How long refused calls are observed at the end of a blackhole. They begin a second earlier, so queued requests can
+# end.
 FINAL_REFUSAL_S = 3.5
 PROBE_MARGIN_S = 3.0
 ONSET_FACTOR = 1.5
@@ -118,7 +119,7 @@ def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
     `call.breaks_caller` means that an earlier fault has left the caller broken after it lost that dependency. This
     matters only for the kinds of fault that take the dependency away from a running caller.
     """
-    if fault.kind in (Stage.SILENT, Stage.RESTARTED):
+    if fault.kind in (Stage.BLACKHOLE, Stage.RESTARTED):
         return {test.service for test in fault.tests if application.call(test).breaks_caller}
     if fault.kind in (Stage.SLOW, Stage.LOST_RESPONSES, Stage.AWAY_AT_START, Stage.DNS, Stage.PROCESS):
         return set()

@@ -56,7 +56,7 @@ def estimate(
     """Read the cluster, and return its estimates.
 
     `observations` are the dependencies that this run has observed, and `outcomes` are the dependency strengths that its
-    silences have measured. `peaks` returns the peak CPU usage of a snapshot's workloads.
+    blackholes have measured. `peaks` returns the peak CPU usage of a snapshot's workloads.
 
     Raises:
         ClusterError: The cluster can't be read.

@@ -1,8 +1,7 @@
 """Combines tests into as few faults as possible, such that each result still has one possible cause.
 
 A victim is what a fault hits: a service, a node, a zone, or the calls from one
-service to another. A silence is the fault that drops such calls.
-"""
+service to another."""
 
 from __future__ import annotations
 
@@ -120,14 +119,14 @@ def _share_journey(application: Application, victims: Sequence[str]) -> bool:
 def _of_calls(application: Application, kind: FaultKind, by_target: TestsByVictim) -> tuple[list[str], Rule]:
     """Return the calls in the order in which to group them, and the rule for which may share a fault.
 
-    Calls may share a fault if none of their callers can reach another of the callers. In a silence, a path through one
-    of the blocked calls does not count.
+    Calls may share a fault if none of their callers can reach another of the callers. In a blackhole, a path through
+    one of the blocked calls does not count.
     """
     calls = {victim: application.call(tests[0]) for victim, tests in by_target.items()}
 
     def independent(victims: Sequence[str]) -> bool:
         shared = [calls[victim] for victim in victims]
-        blocked = shared if kind is Stage.SILENT else []
+        blocked = shared if kind is Stage.BLACKHOLE else []
         reachable = {call: application.needs(call.caller, blocked=blocked, with_soft=True) for call in shared}
         return not any(other.caller in reachable[call] for call, other in permutations(shared, 2))
 

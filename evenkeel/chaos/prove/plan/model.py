@@ -214,7 +214,7 @@ class Application:
         stages = [
             call.test(stage)
             for call in self.calls
-            for stage in (Stage.SILENT, Stage.SLOW, Stage.LOST_RESPONSES, self.loss_stage(call), Stage.AWAY_AT_START)
+            for stage in (Stage.BLACKHOLE, Stage.SLOW, Stage.LOST_RESPONSES, self.loss_stage(call), Stage.AWAY_AT_START)
         ]
         crashes = [PlannedTest(row.name, stage=Stage.CRASH) for row in rows if self.is_whole]
         crashes += [

@@ -66,8 +66,8 @@ class Procedure:
         return ScenarioStep.BURST in self.steps or ScenarioStep.INJECT_IN_BURST in self.steps
 
 
-# These stages need the result of an earlier silence, which shows the requests that don't need the dependency.
-JUDGED_BY_SILENCE = (Stage.SLOW, Stage.LOST_RESPONSES)
+# These stages need the result of an earlier blackhole, which shows the requests that don't need the dependency.
+JUDGED_BY_BLACKHOLE = (Stage.SLOW, Stage.LOST_RESPONSES)
 PAUSE_S = LOSS_S - 4  # so that some calls of a burst lose a response, and then succeed by a retry
 DNS_HOLD_S = 34.0  # kubeadm lets CoreDNS cache a name for 30 s
 
@@ -86,7 +86,7 @@ PROCEDURES: Mapping[Scenario | Stage, Procedure] = {
         Hits.ITSELF, "rolling-update", _MAINTAIN, _OF_PODS, replaces_pods=True, is_planned=True
     ),
     Scenario.POD: Procedure(Hits.ITSELF, "pod-kill", _RECOVER, _OF_PODS, replaces_pods=True),
-    Stage.SILENT: Procedure(
+    Stage.BLACKHOLE: Procedure(
         Hits.CALL, "dependency-block", (*_HOLD, ScenarioStep.REFUSE), _OF_CALLS, "reset", is_about_callers=True
     ),
     Stage.GONE: Procedure(Hits.DEPENDENCY, "pod-cut-off", _RECOVER, _OF_PODS, "deleted", replaces_pods=True),
@@ -132,6 +132,6 @@ PROCEDURES: Mapping[Scenario | Stage, Procedure] = {
 }
 """The kinds of fault in the order of a plan. Simple ones come first, so that a weakness gets a simple test.
 
-A silence precedes the other faults on a dependency, because it shows which requests need the dependency. Faults on
+A blackhole precedes the other faults on a dependency, because it shows which requests need the dependency. Faults on
 nodes come late. The first of them packs the pods onto the other nodes, so that each later one tests more pods.
 """

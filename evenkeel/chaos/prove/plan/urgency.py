@@ -1,6 +1,6 @@
 """Decides which tests are tested first, from their estimates and the results of earlier runs.
 
-A silence is the fault that drops a service's calls to one dependency. Some other
+Some other
 faults on that dependency (stages) can be judged only after it.
 """
 
@@ -15,7 +15,7 @@ from evenkeel.base.result.base_types import Verdict
 from evenkeel.base.result.matrix import Effect
 from evenkeel.base.result.plan import PlannedTest, Stage, Tested
 from evenkeel.chaos.prove.plan.model import Application, FaultKind, hits_nodes
-from evenkeel.chaos.prove.plan.scenarios import JUDGED_BY_SILENCE, PROCEDURES
+from evenkeel.chaos.prove.plan.scenarios import JUDGED_BY_BLACKHOLE, PROCEDURES
 
 ORDER: list[FaultKind] = [kind for kind in PROCEDURES if not hits_nodes(kind) and kind is not Stage.RESTARTED]
 
@@ -40,14 +40,15 @@ def urgency(
 ) -> tuple[Urgency, str, int]:
     """Return a key that sorts the most urgent test first. `results` is that of `current_results`.
 
-    A silence is as urgent as the most urgent stage that needs its result, so that the silence runs before that stage.
+    A blackhole is as urgent as the most urgent stage that needs its result, so that the blackhole runs before that
+    stage.
     """
     key = _own_urgency(application, test, results)
-    if test.stage is not Stage.SILENT:
+    if test.stage is not Stage.BLACKHOLE:
         return key
-    stages = [*JUDGED_BY_SILENCE, *([Stage.AWAY_AT_START] if test.dependency in application.services else [])]
+    stages = [*JUDGED_BY_BLACKHOLE, *([Stage.AWAY_AT_START] if test.dependency in application.services else [])]
     later = (_own_urgency(application, replace(test, stage=stage), results) for stage in stages)
-    # Take over the urgency of a later stage, but keep the silence's own, earlier position (`key[2]`).
+    # Take over the urgency of a later stage, but keep the blackhole's own, earlier position (`key[2]`).
     return min(key, *((tier, at, key[2]) for tier, at, _ in later))
 
 

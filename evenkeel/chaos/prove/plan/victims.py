@@ -1,7 +1,4 @@
-"""Finds the victims on which a fault tests a test the way that its estimate assumes.
-
-A test is one test of the plan: a kind of fault for one service, or for one of its dependencies.
-"""
+"""Finds the victims on which a fault tests a test the way that its estimate assumes."""
 
 from __future__ import annotations
 

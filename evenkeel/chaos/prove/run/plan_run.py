@@ -1,7 +1,6 @@
 """Runs the faults of a plan one after the other, and plans the rest again with what each has shown.
 
-A silence is the fault that
-drops a service's calls to one dependency. Late damage is a failure that shows only after a service seemed to have
+Late damage is a failure that shows only after a service seemed to have
 recovered.
 """
 
@@ -338,11 +337,11 @@ class PlanRun:
     def _plan_again(self, latest: PlannedFault) -> None:
         """Make a new plan for the pending tests after the fault `latest`.
 
-        The cluster is estimated again only after a silence or a fault on nodes, and before a fault on nodes. Other
+        The cluster is estimated again only after a blackhole or a fault on nodes, and before a fault on nodes. Other
         faults change little except the placement of pods, which matters only to faults on nodes.
         """
         self._replanner.separate(self.findings.weaknesses.alone)
-        is_stale = latest.kind is Stage.SILENT or latest.hits_nodes
+        is_stale = latest.kind is Stage.BLACKHOLE or latest.hits_nodes
         if not is_stale:
             self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.weaknesses.suspected)
         if is_stale or (self.plan.faults and self.plan.faults[0].hits_nodes):
