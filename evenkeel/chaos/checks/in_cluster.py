@@ -14,7 +14,7 @@ from evenkeel.base.profile import Profile
 from evenkeel.chaos.checks import probe_results
 from evenkeel.chaos.faults.fault_checks import OfProbes
 from evenkeel.chaos.faults.injection_record import InjectionRecord
-from evenkeel.chaos.history.history import History, Probes
+from evenkeel.chaos.history.history import History, RecordedProbes
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, RequestResult
 
 CHECK_NAME = "clients-inside"
@@ -70,7 +70,7 @@ def worst_result(results: Sequence[RequestResult]) -> RequestResult:
     )
 
 
-def coverage_checks(probes: Probes) -> list[Check]:
+def coverage_checks(probes: RecordedProbes) -> list[Check]:
     """Return a list with one informational check on the probe pods, or an empty list if there is nothing to say.
 
     The message has each pod's node, log status and clock error. The check passes if nothing was left unprobed, and at

@@ -50,7 +50,7 @@ class ClusterEvents(Struct, frozen=True, kw_only=True):
         return self.polls.get(kind, PollHistory(kind=kind))
 
 
-class ProbePod(Struct, frozen=True, kw_only=True):
+class RecordedPod(Struct, frozen=True, kw_only=True):
     """The probes from one pod in the cluster."""
 
     node: str
@@ -60,13 +60,13 @@ class ProbePod(Struct, frozen=True, kw_only=True):
     was_hit: bool  # the fault disrupted its node
 
 
-class Probes(Struct, frozen=True, kw_only=True):
+class RecordedProbes(Struct, frozen=True, kw_only=True):
     """The probes from the start of the baseline until the probers were stopped."""
 
     since: float = NEVER  # `NEVER` if the block had no probes, or ended before they were read
     until: float = NEVER
     outside: ProbeRecording | None = None  # from this machine; None: they could not be read
-    pods: Sequence[ProbePod] = ()
+    pods: Sequence[RecordedPod] = ()
     required: Sequence[Probe] = ()  # those of the policy that a pod must send
     unprobed_reasons: Sequence[str] = ()  # what was not measured from inside, and why
 
@@ -127,7 +127,7 @@ class History(Struct, frozen=True, kw_only=True, tag_field="format", tag="evenke
 
     cluster: ClusterEvents = ClusterEvents()
     edges: EdgeEvents = EdgeEvents()
-    probes: Probes = Probes()
+    probes: RecordedProbes = RecordedProbes()
     clients: Sequence[SavedCalls] = ()
     test: Decision | None = None  # the outcome of its assertions
     locust: LocustRun | None = None

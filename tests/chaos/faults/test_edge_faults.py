@@ -20,7 +20,7 @@ from evenkeel.chaos.experiment.steps import consent, injection, preparation
 from evenkeel.chaos.faults.network import edge_resolution
 from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.chaos.history.history import EdgeEvents, Probes
+from evenkeel.chaos.history.history import EdgeEvents, RecordedProbes
 from evenkeel.chaos.history.sample import ProbeRecording
 from evenkeel.chaos.result import RequestResult, Result, Verdict
 from evenkeel.kube.clusters.nodes.pod_filter import Destination
@@ -127,7 +127,7 @@ def concluded(run: ExperimentRun, caller: Caller, *traffic: RequestResult, leak:
     observations = [EdgeObservation(**{"hit_packets": 9, "reconnected": True} | observed)] * len(run.victim.edges)
     history = replace(
         collection.of_block(run),
-        probes=Probes(since=-3, until=50, outside=recording),
+        probes=RecordedProbes(since=-3, until=50, outside=recording),
         edges=EdgeEvents(edges=run.victim.edges, observations=observations, connections_reset=12),
     )
     result = Result(name="dependency-block", verdict=Verdict.UNKNOWN, targets=list(traffic))

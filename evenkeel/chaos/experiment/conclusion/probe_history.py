@@ -11,7 +11,7 @@ from evenkeel.chaos.clients.outages import MAX_IGNORED_GAP_S
 from evenkeel.chaos.clients.prober.prober import Prober
 from evenkeel.chaos.experiment.conclusion import observations
 from evenkeel.chaos.experiment.measuring.clients import Clients
-from evenkeel.chaos.history.history import History, ProbePod, Probes
+from evenkeel.chaos.history.history import History, RecordedPod, RecordedProbes
 from evenkeel.chaos.history.sample import ProbeRecording, SamplesError
 from evenkeel.chaos.result import NOT_APPLICABLE, Check
 
@@ -36,12 +36,12 @@ def add(history: History, clients: Clients) -> History:
         history,
         record=replace(history.record, problems=tuple(problems), checks=tuple(checks), awaited_health=True),
         cut_short=cut_short,
-        probes=Probes(
+        probes=RecordedProbes(
             since=clients.steady_since,
             until=min(run.requests_ended, clock.now()),
             outside=outside and outside.public,
             pods=[
-                ProbePod(
+                RecordedPod(
                     node=pod.node,
                     recording=pod.recording().public,
                     log_problem=pod.log_problem,
