@@ -279,6 +279,10 @@ class ProbePod:
         )
         responded = clock.now()
         parsed = inside.parse_log(text.decode(errors="replace"), self._key, self.probes)
+        # A request that was held up, as by an API server that is starting, gets a tail that begins too late.
+        if not lines and parsed and self._lines and parsed[0].number > max(self._lines) + 1:
+            self.read_log(WHOLE_LOG_TAIL_LINES)
+            return
         with self._lock:
             self._lines |= {line.number: line for line in parsed}
             # Each response gives an upper bound for the prober's start on our clock. Keep the lowest bound so far.

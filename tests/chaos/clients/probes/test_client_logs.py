@@ -12,7 +12,7 @@ import pytest
 
 from evenkeel.base.timing import clock
 from evenkeel.chaos.checks.in_cluster import mark_incomplete, worst_result
-from evenkeel.chaos.clients.probes import placements, routes
+from evenkeel.chaos.clients.probes import placements, probe_pod, routes
 from evenkeel.chaos.clients.probes.probe_pod import ProbePod
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, RequestResult
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
@@ -95,6 +95,22 @@ def test_samples_written_while_the_log_was_unreadable_are_read_later(
     samples = client.recording().samples["dns"]
     assert [sample.seq for sample in samples] == list(range(len(samples)))
     assert samples[-1].scheduled >= until - 1.5
+
+
+def test_a_log_request_that_is_held_up_skips_no_samples(kubelet, client):
+    client.stop()
+    read_log = kubelet.log
+
+    def served_late(pod, lines):
+        kubelet.log = read_log
+        return read_log(pod, lines - 2 * probe_pod.LOG_OVERLAP_LINES)
+
+    clock.sleep(15)
+    kubelet.log = served_late
+    client.read_log()
+    samples = client.recording().samples["dns"]
+    assert [sample.seq for sample in samples] == list(range(len(samples)))
+    assert len(samples) > 100
 
 
 @pytest.mark.rerun_if_cpu_starved(reason="compares the age of the last log line with 5 s")
