@@ -18,6 +18,7 @@ NOT_OUR_PROSE = {
     # Other programs have no code for these.
     "bounded_yaml.py": {"message"},
     "programs.py": {"message"},
+    "access.py": {"message"},
     "raw.py": {"message"},
     "grpc.py": {"message"},
     "control_plane.py": {"error.reason"},
