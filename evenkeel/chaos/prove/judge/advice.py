@@ -1,7 +1,4 @@
-"""Finds advice: design choices that a fault has revealed, but that harm no request beyond the fault itself.
-
-A `trial` is the record of one fault, and a `scene` is its part about one service. An occurrence is a weakness or advice
-as one fault has shown it."""
+"""Finds advice: design choices that a fault has revealed, but that harm no request beyond the fault itself."""
 
 from __future__ import annotations
 
@@ -23,7 +20,6 @@ SLOW_START = 2  # a pod that needs over this many times its usual start counts a
 
 
 def of_scene(scene: Scene, violations: Collection[Occurrence]) -> Iterator[Occurrence]:
-    """Yield the advice for a scene. `violations` are the violations of invariants that were found in the scene."""
     if scene.trial.fault.kind is Stage.AWAY_AT_START:
         yield from _coupled_start(scene)
     elif scene.trial.fault.kind is Stage.BLACKHOLE:
@@ -33,7 +29,6 @@ def of_scene(scene: Scene, violations: Collection[Occurrence]) -> Iterator[Occur
 
 
 def _long_timeout(scene: Scene) -> Iterator[Occurrence]:
-    """Yield advice if requests hung during a blackhole, which means that the caller's timeout is long or missing."""
     trial, caller = scene.trial, scene.service
     # If the caller gets no real requests, a hang shows only in the services that call the caller.
     is_visible = any(requests.may_be_real for requests in trial.of([caller]))
@@ -47,17 +42,12 @@ def _long_timeout(scene: Scene) -> Iterator[Occurrence]:
 
 
 def _undeclared_dependency(scene: Scene) -> Iterator[Occurrence]:
-    """Yield advice if requests failed without a dependency that the service was not expected to need."""
     if not scene.application.call(scene.test).expected and (requests := needs.needing(scene)):
         yield scene.occurrence(None, Kind.HIDDEN_DEPENDENCY, summary(scene.trial, requests), requests)
 
 
 def _coupled_start(scene: Scene) -> Iterator[Occurrence]:
-    """Yield advice if a new pod could not start without a dependency, although running pods serve without it.
-
-    `call.serves` names a request that running pods have served without the dependency. `trial.lifted` is when the
-    dependency came back, and `pod.ready` lists the times at which a pod became Ready.
-    """
+    """Yield advice if a new pod could not start without a dependency, although running pods serve without it."""
     trial, call = scene.trial, scene.application.call(scene.test)
     new_pods = started_without(trial, scene.application, call)
     if not (call.serves and new_pods):
@@ -76,10 +66,6 @@ def _coupled_start(scene: Scene) -> Iterator[Occurrence]:
 
 
 def started_without(trial: Trial, application: Application, call: ServiceCall) -> list[PodLife]:
-    """Return the caller's new pods that were created early enough to show how they start without the dependency.
-
-    A pod must have been created before the rollback (`trial.lifted`). If running pods serve without the dependency
-    (`call.serves`), it must also have had `SLOW_START` times its usual start time until then.
-    """
+    """Return the caller's new pods that were created early enough to show how they start without the dependency."""
     needed_s = SLOW_START * application.services[call.caller].start_s if call.serves else 0.0
     return [pod for pod in trial.new_pods(call.caller) if pod.created + needed_s < trial.lifted]

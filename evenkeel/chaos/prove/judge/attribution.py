@@ -1,8 +1,4 @@
-"""Marks the failures in a fault's result that a weakness accounts for, so that the report shows each only once.
-
-A `trial` is the record of one fault, and an occurrence is a weakness as that fault has shown it. In this module, a
-`RequestResult` is the report's entry for one client.
-"""
+"""Marks the failures in a fault's result that a weakness accounts for, so that the report shows each only once."""
 
 from __future__ import annotations
 
@@ -43,18 +39,13 @@ def with_explanations(shown: Conclusion, trial: Trial, occurrences: Collection[O
 
 
 def _witnesses(occurrences: Collection[Occurrence]) -> set[tuple[str, str]]:
-    """Return a pair (name of the client, service that it called) for each client that has shown a weakness."""
     return {
         (seen.requests.name, seen.requests.service or seen.weakness.service) for seen in occurrences if seen.requests
     }
 
 
 def _with_service(request: RequestResult, trial: Trial, occurrences: Collection[Occurrence]) -> RequestResult:
-    """Return the result of a journey or Locust request with its `service` set, if only one service fits.
-
-    The candidates are the services in which this client has shown a weakness, or else those that the fault tested. The
-    result of any other kind of client is returned unchanged.
-    """
+    """Return the result of a journey or Locust request with its `service` set, if only one service fits."""
     called = {service for name, service in _witnesses(occurrences) if name == request.name}
     candidates = called or {test.service for test in trial.fault.tests if request.verdict in (PASS, FAIL)}
     return (
@@ -63,10 +54,7 @@ def _with_service(request: RequestResult, trial: Trial, occurrences: Collection[
 
 
 def _shows_weakness(request: RequestResult, occurrences: Collection[Occurrence]) -> bool:
-    """Return whether an occurrence accounts for the failures of this client.
-
-    An occurrence names only one client, but other clients of the same service fail for the same reason.
-    """
+    """An occurrence names only one client, but other clients of the same service fail for the same reason."""
     return any(
         name == request.name or (request.failed > 0 and service == request.service)
         for name, service in _witnesses(occurrences)

@@ -1,9 +1,4 @@
-"""Names the cause of a violation if the evidence rules out the others. No cause adds or removes a violation.
-
-A violation is an `Occurrence`: a broken invariant as one fault has shown it. The `scene` is the record of that fault
-for one service. A `Requests` object is one client with its calls. A blackhole is the fault that drops a service's calls
-to one dependency, and then refuses them for its last seconds.
-"""
+"""Names the cause of a violation if the evidence rules out the others. No cause adds or removes a violation."""
 
 from __future__ import annotations
 
@@ -39,8 +34,7 @@ class Cause(NamedTuple):
 def explain(scene: Scene, violation: Occurrence) -> Occurrence:
     """Return the violation with the kind and evidence of its cause, or unchanged if no cause is found.
 
-    If the cause has a client of its own, the occurrence is built again for that client. For a missing timeout, its
-    `error` is then the timeout, which the generated test looks for.
+    For a missing timeout, its `error` is then the timeout, which the generated test looks for.
     """
     weakness = violation.weakness
     find_cause = _BY_SYMPTOM.get((weakness.invariant, weakness.kind))
@@ -55,11 +49,7 @@ def explain(scene: Scene, violation: Occurrence) -> Occurrence:
 
 
 def _of_failed_requests(scene: Scene, _: Occurrence) -> Cause | None:
-    """Return why requests failed while pods were replaced, or None if the timing fits no known cause.
-
-    The causes are tried in this order: a new pod was Ready before it could serve, a starting pod disturbed the running
-    ones, a stopping pod dropped requests, and the first responses of a new pod were late.
-    """
+    """Return why requests failed while pods were replaced, or None if the timing fits no known cause."""
     trial, pods = scene.trial, Replacement(scene.trial, scene.service)
     clients = invariants.interrupted(scene)
     for requests in clients:
@@ -81,7 +71,6 @@ def _of_failed_requests(scene: Scene, _: Occurrence) -> Cause | None:
 
 
 def _of_restarts(scene: Scene, violation: Occurrence) -> Cause | None:
-    """Return the liveness probe as the cause of container restarts, if it has killed any of the pods."""
     pods = scene.trial.pods_of(violation.weakness.service)
     killed = sum(bool(scene.trial.liveness_kills.get(pod.uid)) for pod in pods)
     evidence = f"the liveness probe killed {killed} of {count(len(pods), 'pod')}"
@@ -109,8 +98,7 @@ def _of_harm_to_independent_requests(scene: Scene, _: Occurrence) -> Cause | Non
 def _of_lasting_failure(scene: Scene, violation: Occurrence) -> Cause | None:
     """Return a missing timeout as the cause of a failure to recover, if requests hung on dead connections.
 
-    A connection is dead if its peer has vanished without closing it, or if a response on it was lost. Only a timeout
-    can end the wait on such a connection.
+    Only a timeout can end the wait on a connection whose peer has vanished, or on which a response was lost.
     """
     weakness = violation.weakness
     has_dead_connections = scene.trial.fault.kind is Stage.GONE or weakness.invariant is Invariant.BOUNDED_WAITING

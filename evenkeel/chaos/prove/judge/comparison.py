@@ -18,10 +18,7 @@ ESTIMATE_CHECK = "estimate"
 
 @dataclass(frozen=True)
 class CellOutcome:
-    """A cell of the failure matrix, with the result of an experiment and what the experiment measured for the cell.
-
-    `measurement` is None if the experiment shows nothing about the cell.
-    """
+    """`measurement` is None if the experiment shows nothing about the cell."""
 
     test: PlannedTest
     cell: Cell
@@ -53,7 +50,6 @@ class CellOutcome:
 
     @property
     def comparison(self) -> str:
-        """The estimate and the measurement in words."""
         if self.measurement is None:
             return "not measured"
         return f"estimated {matrix.format_cell(self.measurement.estimate)}, measured {self.measurement.impact}"
@@ -73,11 +69,7 @@ class CellOutcome:
 
 
 def compare(rows: Collection[Row], planned: Collection[PlannedTest], result: Result) -> list[CellOutcome]:
-    """Return the outcomes of the `planned` cells, and of any other that exceeded its limit or refutes its estimate.
-
-    The planned cells are those that the fault was meant to test. If a dependency causes a cell's outage, `cell.chain`
-    ends with that dependency. It is tested itself if it has one of the `rows`.
-    """
+    """Return the outcomes of the `planned` cells, and of any other that exceeded its limit or refutes its estimate."""
     names = {row.name for row in rows}
     tests = {(test.service, test.scenario): test for test in planned}
     outcomes = []
@@ -95,10 +87,7 @@ def compare(rows: Collection[Row], planned: Collection[PlannedTest], result: Res
 
 
 def _measurement(row: Row, cell: Cell, result: Result, workload: str) -> Measurement | None:
-    """Return what `result` has measured for the cell.
-
-    A `workload` that shares the row with others is taken as its only one, because each gets a fault of its own.
-    """
+    """A `workload` that shares the row with others is taken as its only one, because each gets a fault of its own."""
     if workload:
         request_results = [
             replace(request, application=workload) if request.application in row.workloads else request

@@ -1,8 +1,4 @@
-"""Decides when an occurrence counts as a weakness: usually once its fault has been repeated, and has shown it again.
-
-A shared fault hits several
-victims at once, and an occurrence's `rivals` are those other victims that may have caused it.
-"""
+"""Decides when an occurrence counts as a weakness: usually once its fault has been repeated, and has shown it again."""
 
 from __future__ import annotations
 
@@ -51,15 +47,10 @@ class Weaknesses:
     _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))
 
     def merged(self) -> list[Weakness]:
-        """Return the confirmed weaknesses, after merging those that report the same lost work."""
         return self.losses.merged(self.confirmed)
 
     def unconfirmed(self, untested: Iterable[Untested] = ()) -> list[Weakness]:
-        """Return the weaknesses that were seen but not confirmed, each with the reason as its `doubt`.
-
-        `untested` says why a fault was not repeated. A weakness is left out if a confirmed one is the same or explains
-        it.
-        """
+        """Return the weaknesses that were seen but not confirmed, each with the reason as its `doubt`."""
         reasons = {omitted.test: omitted.reason for omitted in untested}
         waiting = [
             replace(occurrence.weakness, doubt=f"it was not repeated: {reasons.get(test, 'the run ended')}")
@@ -74,11 +65,9 @@ class Weaknesses:
         ]
 
     def is_explained(self, weakness: Weakness, *, by: Iterable[Weakness]) -> bool:
-        """Return whether `weakness` is lost work for which a caller's weakness in `by` already accounts."""
         return any(self.losses.explains(other, weakness) for other in by)
 
     def known(self, weakness: Weakness) -> Weakness | None:
-        """Return the confirmed weakness that is the same as this one."""
         return next((confirmed for confirmed in self.confirmed if _is_same(confirmed, weakness)), None)
 
     def add(self, application: Application, occurrence: Occurrence, *, latest: int, may_repeat: bool) -> None:
@@ -118,14 +107,11 @@ class Weaknesses:
     def compare_repetition(
         self, application: Application, test: PlannedTest, seen: Sequence[Occurrence], omission: Untested | None
     ) -> list[Verdict]:
-        """Compare the suspected weaknesses of a test with the occurrences (`seen`) of its repeated fault.
+        """Confirm the suspected weaknesses of a test that its repeated fault has shown again (`seen`), and drop the
+        rest.
 
-        A suspicion that is
-        seen again is confirmed. The others are dropped. `omission` says why the repetition has not tested the test,
-        if that is so.
-
-        Return a verdict for each dropped suspicion, unless the first fault hit several victims and another of them (a
-        rival) may have caused it. The verdict is PASS if the weakness is already confirmed by another fault, and
+        `omission` says why the repetition has not covered the test, if that is so. Return a verdict for each dropped
+        suspicion, unless a rival may have caused it: PASS if another fault has already confirmed the weakness, and
         otherwise UNKNOWN.
         """
         verdicts = []
@@ -146,7 +132,6 @@ class Weaknesses:
         return verdicts
 
     def give_up(self, test: PlannedTest, doubt: str) -> None:
-        """Leave the suspicions about a test unconfirmed, because its fault can't be repeated."""
         self._unconfirmed += [replace(occurrence.weakness, doubt=doubt) for occurrence in self.suspected.pop(test, [])]
 
     def _earlier_damage(self, occurrence: Occurrence) -> Weakness | None:
@@ -159,7 +144,6 @@ class Weaknesses:
         return next((earlier for earlier in self._unconfirmed if _is_same(earlier, occurrence.weakness)), None)
 
     def _confirm(self, application: Application, occurrence: Occurrence) -> None:
-        """Record an occurrence as a confirmed weakness."""
         self.confirmed.append(self.complete(application, occurrence))
         if occurrence.requests is not None and occurrence.requests.is_users and not occurrence.requests.entries:
             # The client is the user's own code, and it is unknown which services it calls. Its failures would put all
@@ -187,14 +171,12 @@ class Weaknesses:
         that is true of all victims of the fault, none of them explains the occurrence.
         """
         cleared = self._cleared[earlier.weakness.experiments[0]]
-        # `cleared` has the victims of the original fault that have shown nothing when they were hit alone.
         if is_clear:
             cleared.add(own_victim(earlier.test))
         return bool(earlier.rivals) and not (is_clear and earlier.rivals <= cleared)
 
 
 def with_acceptance(application: Application, occurrence: Occurrence) -> Occurrence:
-    """Return the occurrence with the baseline entry or the policy that accepts its weakness, if there is one."""
     weakness, labels = occurrence.weakness, application.services[occurrence.weakness.service].labels
     accepted_by = weakness.accepted_by or application.acceptance.of_weakness(weakness, labels)
     if occurrence.is_advice and application.acceptance.accepts_advice:
@@ -203,7 +185,6 @@ def with_acceptance(application: Application, occurrence: Occurrence) -> Occurre
 
 
 def _as_intermittent(occurrence: Occurrence, earlier: Weakness) -> Occurrence:
-    """Return the occurrence merged with an `earlier` one, and marked as not happening in every fault."""
     weakness = replace(
         occurrence.weakness,
         experiments=sorted({*earlier.experiments, *occurrence.weakness.experiments}),

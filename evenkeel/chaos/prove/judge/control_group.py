@@ -2,9 +2,6 @@
 
 If many of these probes slow down, the cluster was overloaded, and the fault proves nothing. If the probes of one
 service fail, that service may have a hidden dependency on the fault's victim.
-
-A `trial` is the record of one fault, and an occurrence is a weakness as that fault has shown it. A `Requests` object is
-one client with its calls. The user's journeys and Locust requests (`is_users`) are never in the control group.
 """
 
 from __future__ import annotations
@@ -25,11 +22,7 @@ SLOWDOWN = 3  # a slow response takes over this many times as long as the slowes
 
 
 def members(trial: Trial, application: Application) -> list[Requests]:
-    """Return the control group: the probes that the fault should not affect, including those of the cluster's DNS.
-
-    A fault on nodes has no control group, because it also hits DNS and the pods of other namespaces, which any service
-    may need.
-    """
+    """A fault on nodes has none: it also hits DNS and the pods of other namespaces, which any service may need."""
     if trial.fault.hits_nodes:
         return []
     affected = application.affected(trial.fault)
@@ -50,11 +43,7 @@ def _was_redeployed(trial: Trial, service: str) -> bool:
 
 
 def overload(trial: Trial, application: Application) -> str:
-    """Return the evidence that the cluster was overloaded during the fault, or an empty string.
-
-    The evidence is that processes waited too long for a CPU, or that the probes of most services in the control group,
-    or of more than two, have slowed down.
-    """
+    """Return the evidence that the cluster was overloaded during the fault, or an empty string."""
     if trial.cpu_wait > MAX_CPU_WAIT:
         return f"processes waited for a CPU {trial.cpu_wait:.0%} of the time"
     group = members(trial, application)
@@ -68,7 +57,6 @@ def overload(trial: Trial, application: Application) -> str:
 
 
 def _has_slowed_down(trial: Trial, requests: Requests) -> bool:
-    """Return whether at least two calls during the trial timed out, or were much slower than before the fault."""
     before = [call.duration_s for call in requests.history.calls if call.ok and call.end < trial.injected]
     slow_s = max(SLOW_S, SLOWDOWN * max(before, default=0.0))
     return sum(call.duration_s > slow_s or outcome(call) is ProbeOutcome.TIMEOUT for call in trial.calls(requests)) > 1
@@ -77,7 +65,7 @@ def _has_slowed_down(trial: Trial, requests: Requests) -> bool:
 def bystanders(trial: Trial, application: Application) -> Iterator[Occurrence]:
     """Yield a hidden dependency for each service that failed during the fault, but is not known to need its victim.
 
-    There is one occurrence for each victim of the fault. The occurrence is only advice if the service has recovered.
+    There is one occurrence for each victim of the fault.
     """
     fault = trial.fault
     failed = {member.service: member for member in reversed(failed_members(trial, application)) if member.service}
@@ -103,7 +91,6 @@ def bystanders(trial: Trial, application: Application) -> Iterator[Occurrence]:
 
 
 def failed_members(trial: Trial, application: Application) -> list[Requests]:
-    """Return the members of the control group whose calls have failed more than a few times."""
     return [requests for requests in members(trial, application) if trial.has_failed_often(requests)]
 
 

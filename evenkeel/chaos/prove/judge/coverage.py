@@ -1,9 +1,4 @@
-"""Decides whether a fault that showed no weakness has tested its test at all.
-
-A `trial` is the record of its fault. A shared fault hits several victims at
-once. A `Requests` object is one client with its calls: a probe, or the user's own code (`is_users`), such as a journey.
-A real request (`is_real`) shows that a service does its job, which a health check does not.
-"""
+"""Decides whether a fault that showed no weakness has covered its test at all."""
 
 from __future__ import annotations
 
@@ -52,12 +47,11 @@ class Caveat(Enum):
 def omission(
     application: Application, trial: Trial, test: PlannedTest, result: Result, doubts: Sequence[str]
 ) -> Untested | None:
-    """Return why the fault has not tested the test, or None if it has.
+    """Return why the fault has not covered the test, or None if it has.
 
-    `trial` is all that was recorded around its fault. A fault without a
-    weakness proves nothing if it hit no call, if the clients missed a part of it, or if only health checks were
-    watching. `doubts` says for each of the test's cells in the failure matrix why it may still exceed its limit, and
-    is empty for a cell without a doubt. If there are several reasons, the first is returned.
+    A fault without a weakness proves nothing if it hit no call, if the clients missed a part of it, or if only health
+    checks were watching. `doubts` says for each of the test's cells why it may still exceed its limit, and is empty for
+    a cell without a doubt.
     """
     callers = application.callers_of(test.service)
     relevant = _reaching(application, trial, test)
@@ -71,7 +65,6 @@ def omission(
         is_missed = has_users_requests and test.stage is Stage.BLACKHOLE
         return Untested(test, Omission.NOT_MEASURED if is_missed else Omission.UNSUPPORTED, UNUSED)
 
-    # Collect the reasons why the measurement is incomplete.
     reasons = [describe_throttling(requests) for requests in relevant if requests.was_throttled_since(trial.injected)]
     reasons += [bare_reason(result)] if result.verdict not in (PASS, FAIL) else []
     reasons += [
@@ -115,14 +108,13 @@ def omission(
     if reasons:
         return Untested(test, Omission.NOT_MEASURED, reasons[0])
 
-    # The measurement is complete. It has tested the test if some client could have noticed a failure.
+    # The measurement is complete. It covers the test if some client could have noticed a failure.
     is_seen = any(requests.is_real for requests in relevant) or (_stops_pods(test) and bool(relevant))
     has_own_probes = any(request.kind == "app" for request in result.targets) and trial.fault.hits_nodes
     return None if is_seen or has_own_probes else Untested(test, Omission.UNSUPPORTED, UNSEEN)
 
 
 def describe_throttling(requests: Requests) -> str:
-    """Say that a rate limit has kept a client from measuring, and what to do."""
     advice = "exempt its user from the rate limit" if requests.is_users else RATE_ADVICE
     return f"{requests.name} was {THROTTLED_REASON}; {advice}"
 
@@ -135,8 +127,7 @@ def _stops_pods(test: PlannedTest) -> bool:
 def _ended_by_rollback(trial: Trial) -> list[str]:
     """Describe the journeys whose outage lasted as long as the fault, unless a probe shows that outage too.
 
-    The rollback (`trial.lifted`) may have ended such an outage, so its real length is unknown. Only a probe has a
-    `service`.
+    The rollback (`trial.lifted`) may have ended such an outage, so its real length is unknown.
     """
     failing = [requests for requests in trial.requests if outages.is_failing(trial.calls(requests), trial.lifted, 0)]
     if any(requests.service for requests in failing):
@@ -173,10 +164,7 @@ def _worst_case_s(trial: Trial, requests: Requests) -> float:
 
 
 def was_masked(application: Application, trial: Trial, test: PlannedTest) -> bool:
-    """Return whether another victim of a shared fault broke the journeys that should have tested this test.
-
-    That is the case if journeys were cured by restarts, but only of services that the test's victim does not affect.
-    """
+    """Return whether another victim of a shared fault broke the journeys that should have measured this test."""
     victim = trial.fault.victim_of(test)
     cures = {trial.resumed.get(client.name, "") for client in own_clients(application, trial, victim)} - {""}
     return len(trial.fault.victims) > 1 and bool(cures) and cures.isdisjoint(application.affected(trial.fault, victim))
@@ -185,8 +173,7 @@ def was_masked(application: Application, trial: Trial, test: PlannedTest) -> boo
 def _with_gaps(application: Application, trial: Trial, test: PlannedTest) -> list[Requests]:
     """Return the test's clients that have missed a part of the fault.
 
-    A client has missed a part if it sent nothing for more than `MAX_GAP_S`, or if its record is incomplete. The probes
-    of a service that had to be restarted, and those of its callers, are ignored.
+    The probes of a service that had to be restarted, and those of its callers, are ignored.
     """
     broken = {caller for service in trial.restarted for caller in application.callers_of(service)}
     return [
@@ -199,10 +186,10 @@ def _with_gaps(application: Application, trial: Trial, test: PlannedTest) -> lis
 
 
 def may_show_more_alone(application: Application, trial: Trial, test: PlannedTest) -> bool:
-    """Return whether the other victims of a shared fault may have kept it from testing the test.
+    """Return whether the other victims of a shared fault may have kept it from covering the test.
 
-    The victims together may have starved the test's clients of CPU. Another victim may also have stopped sending
-    requests or jobs to the test's service, so that the service made no calls.
+    Together they may have starved the test's clients of CPU. One may also have stopped sending requests or jobs to the
+    test's service, so that the service made no calls.
     """
     is_shared = len(trial.fault.victims) > 1
     gaps = _with_gaps(application, trial, test)
@@ -212,12 +199,8 @@ def may_show_more_alone(application: Application, trial: Trial, test: PlannedTes
 
 
 def _is_idle(application: Application, trial: Trial, test: PlannedTest) -> bool:
-    """Return whether the service made no call that the fault could hit, perhaps because nothing gave it work.
-
-    That can happen to a service that gets no real requests from the clients, and is a worker or has callers.
-    """
+    """Return whether the service made no call that the fault could hit, perhaps because nothing gave it work."""
     is_unused = trial.fault.victim_of(test) in trial.unused
-    # A worker has no Service. `callers_of` includes the service itself, so more than one means that it has a caller.
     gets_work_from_others = (
         not application.services[test.service].app.service or len(application.callers_of(test.service)) > 1
     )
@@ -225,11 +208,7 @@ def _is_idle(application: Application, trial: Trial, test: PlannedTest) -> bool:
 
 
 def caveats(application: Application, trial: Trial, test: PlannedTest) -> Iterator[Caveat]:
-    """Yield what the fault has left open about a test that it has tested. The summary points these out.
-
-    For example, the service may have ports that got no request. No caveat changes a
-    verdict.
-    """
+    """Yield what the fault has left open about a test that it has covered."""
     if test.stage is Stage.SLOW and needs.needing(Scene.of_call(trial, application, test)):
         yield Caveat.FAILED_WHILE_SLOW
     service = application.services[test.service]
@@ -256,13 +235,11 @@ def caveats(application: Application, trial: Trial, test: PlannedTest) -> Iterat
 
 
 def _stayed_reachable(application: Application, trial: Trial, test: PlannedTest) -> bool:
-    """Return whether the dependency still answered a probe during the fault, after the caller's new pod was created."""
     created = min((pod.created for pod in trial.new_pods(test.service)), default=inf)
     probes = (requests for requests in trial.requests if requests.connects_to(application.call(test).service))
     return any(call.ok and call.end < trial.lifted for probe in probes for call in probe.started_between(created, inf))
 
 
 def _reaching(application: Application, trial: Trial, test: PlannedTest) -> list[Requests]:
-    """Return the clients whose calls may reach the test's service, either directly or through its callers."""
     callers = application.callers_of(test.service)
     return [*trial.of(callers), *own_clients(application, trial, trial.fault.victim_of(test))]

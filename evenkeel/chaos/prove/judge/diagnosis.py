@@ -1,8 +1,4 @@
-"""Finds the occurrences in a trial. `invariants` finds the violations, and `causes` then names their reasons.
-
-A trial is the record of one fault, and a scene is its part about one disturbed service. An occurrence is a weakness or
-advice as one fault has shown it.
-"""
+"""Finds the occurrences in a trial. `invariants` finds the violations, and `causes` then names their reasons."""
 
 from __future__ import annotations
 
@@ -23,5 +19,4 @@ def diagnose(trial: Trial, application: Application) -> list[Occurrence]:
         violations = [causes.explain(scene, violation) for check in checks for violation in check(scene)]
         for occurrence in (*violations, *advice.of_scene(scene, violations)):
             found.setdefault((occurrence.test, occurrence.weakness.key), occurrence)
-    # Bystanders are services that failed although they are not known to need the fault's victim.
     return [*found.values(), *control_group.bystanders(trial, application)]

@@ -11,10 +11,7 @@ from evenkeel.chaos.prove.judge.trial import Occurrence, Trial
 
 
 def with_evidence(trial: Trial, occurrence: Occurrence) -> Occurrence:
-    """Return the occurrence with its service's new Events and log lines, and with a timeline.
-
-    The timeline has the first occurrence of each kind of event, in seconds since the injection.
-    """
+    """Return the occurrence with its service's new Events and log lines, and with a timeline."""
     first: dict[str, float] = {}
     for at, event in sorted(_events(trial, occurrence), key=lambda entry: entry[0]):
         if trial.injected <= at <= trial.ended:
@@ -25,7 +22,6 @@ def with_evidence(trial: Trial, occurrence: Occurrence) -> Occurrence:
 
 
 def _events(trial: Trial, occurrence: Occurrence) -> Iterator[tuple[float, str]]:
-    """Yield a monotonic time and a description for each event that may belong in the occurrence's timeline."""
     yield trial.injected, "the fault begins"
     yield trial.lifted, "the fault ends"
     for name in (occurrence.weakness.service, occurrence.weakness.dependency):

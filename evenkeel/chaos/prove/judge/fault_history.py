@@ -69,7 +69,6 @@ def of_fault(
 
 
 def _split(history: History) -> tuple[History, Trial | None]:
-    """Return the outermost block, and the trial with its calls."""
     trial: Trial | None = history.section.trial
     if trial is None:
         return history, None
@@ -141,10 +140,7 @@ def _with_time_to_start(history: History, policy: Profile) -> Profile:
 
 
 def _without_limit(check: Check) -> Check:
-    """Return the check so that it is shown, but does not affect the verdict.
-
-    An objective without a value becomes not applicable, because its metrics may be missing while all pods restart.
-    """
+    """An objective without a value becomes not applicable: its metrics may be missing while all pods restart."""
     has_no_value = check.name == objectives.CHECK_NAME and check.verdict is Verdict.UNKNOWN
     verdict = Verdict.NOT_APPLICABLE if has_no_value else check.verdict
     return structs.replace(check, verdict=verdict, affects_verdict=False)
@@ -161,11 +157,7 @@ def has_lasting_damage(application: Application, trial: Trial) -> bool:
 
 
 def request_results(application: Application, trial: Trial, clock: WallClock) -> list[RequestResult]:
-    """Return a `RequestResult`, the entry of run.json with the outages and their limit, for each relevant client.
-
-    The user's journeys and Locust requests are always relevant. A probe is relevant if the fault may have affected its
-    service. A probe that reuses a connection or keeps cookies must also have failed.
-    """
+    """Return a `RequestResult`, the entry of run.json with the outages and their limit, for each relevant client."""
     # Bringing nodes back, or stopping the fault, may end an outage, which is then reported as a lower bound.
     rollback = trial.lifted if trial.fault.hits_nodes or trial.was_stopped else None
     period = call_results.Period(

@@ -1,8 +1,4 @@
-"""Collects what the faults of a run have shown, and what they have left untested.
-
-A `trial` is the record of one fault. A shared fault hits several victims at once. A blackhole is the fault that drops a
-service's calls to one dependency, and so shows which requests need it.
-"""
+"""Collects what the faults of a run have shown, and what they have left untested."""
 
 from __future__ import annotations
 
@@ -63,8 +59,6 @@ UNCLEAR = "its fault was overloaded, shared or disturbed by others, and there wa
 
 @dataclass
 class Findings:
-    """The results of a run so far."""
-
     weaknesses: Weaknesses = field(default_factory=Weaknesses)
     cells: list[CellOutcome] = field(default_factory=list)
     calls: dict[PlannedTest, DependencyOutcome] = field(default_factory=dict)
@@ -98,11 +92,7 @@ class Findings:
         ]
 
     def plan_result(self, untested: list[Untested], notes: Sequence[str] = ()) -> PlanResult:
-        """Return the outcome for the report.
-
-        A test that got no time is reported as not measured if it did have a fault, whose result was set aside
-        because of an overload or interference (`_unclear`).
-        """
+        """A test that got no time counts as not measured if it did have a fault whose result was set aside."""
         untested = [
             Untested(omitted.test, Omission.NOT_MEASURED, UNCLEAR)
             if omitted.omission is Omission.NO_TIME and omitted.test in self._unclear
@@ -118,17 +108,11 @@ class Findings:
         )
 
     def pending(self, tests: Iterable[PlannedTest]) -> list[PlannedTest]:
-        """Return the tests that still need a fault: those awaiting a repetition, then the untried `tests`."""
         new = (test for test in tests if test not in self.tested and test not in self.unmeasured)
         return list(dict.fromkeys([*self.weaknesses.suspected, *new]))
 
     def with_lessons(self, application: Application) -> Application:
-        """Return the application with what the faults so far have shown about its calls.
-
-        Each call gets the requests that worked without the dependency in its blackhole, and whether the caller is
-        confirmed not to recover from losing it. Each overload also halves the number of workloads that may start pods
-        at the same time.
-        """
+        """Return the application with what the faults so far have shown about its calls."""
         breaking = {
             (weakness.service, weakness.dependency)
             for weakness in self.weaknesses.confirmed
@@ -156,23 +140,18 @@ class Findings:
         return replace(estimates, rows=rows, evaluated=False)  # only the tested cells decide the verdict
 
     def _final_cell(self, row: Row, estimate: Cell) -> Cell:
-        """Return the cell to report: the measured one if there is one, and never better than any measurement.
-
-        If the service has never responded, a harmless estimate becomes `unknown`.
-        """
+        """Return the cell to report: the measured one if there is one, and never better than any measurement."""
         if estimate.effect in (Effect.OK, Effect.PART) and row.name in self.unsteady - self._steady:
             return Cell(scenario=estimate.scenario, effect=Effect.UNKNOWN, reason=NEVER_RESPONDED)
         cell = self._measured_cells.get(PlannedTest(row.name, estimate.scenario), estimate)
         return at_least_as_measured(row, cell, self._results)
 
     def add(self, application: Application, fault: PlannedFault, shown: Conclusion, trial: Trial | None) -> None:
-        """Add the result of one fault: diagnose its trial, and update the weaknesses and the tested tests.
+        """Diagnose one fault, and update the weaknesses and the results of its tests.
 
-        The fault's trial is all that was recorded around it, or
-        None if it did not run to its end. The diagnosis yields occurrences, which are weaknesses yet to be confirmed.
-
-        `application` is the state before the fault, and `shown` is the fault's conclusion. If somebody else interfered
-        or the cluster was overloaded, a bad result blames no service, and its tests usually get another fault.
+        `application` is the state before the fault, and `trial` is None if the fault did not run to its end. If
+        somebody else interfered or the cluster was overloaded, a bad result blames no service, and its tests usually
+        get another fault.
         """
         if len(fault.victims) == 1:
             self._attempts.update(fault.tests)
@@ -190,7 +169,6 @@ class Findings:
                 self.give_up(test, bare_reason(result))
             return
 
-        # Diagnose the trial.
         self.unsteady.update(trial.unsteady)
         self._steady.update(requests.service for requests in trial.requests)
         rows = [service.row for service in application.services.values()]
@@ -211,7 +189,6 @@ class Findings:
             self._discard(fault, shown, f"the cluster was overloaded: {overload}")
             return
 
-        # The result counts. Record it for each test.
         self._keep(replace(shown, notes=(*shown.notes, *(outcome.check for outcome in outcomes))))
         self._add_cells(rows, outcomes)
         self.weaknesses.losses.add(occurrences)
@@ -237,7 +214,6 @@ class Findings:
         self._results.append(conclusion.result())
 
     def suspect(self, application: Application, occurrences: Iterable[Occurrence]) -> None:
-        """Record occurrences of the latest fault. Most of them cause the fault to be repeated with only one victim."""
         for occurrence in occurrences:
             may_repeat = self._attempts[occurrence.test] < MAX_ATTEMPTS
             self.weaknesses.add(application, occurrence, latest=len(self._results) - 1, may_repeat=may_repeat)
@@ -252,10 +228,9 @@ class Findings:
     ) -> None:
         """Record the result of the latest fault for one test: tested, not measured, or in need of another fault.
 
-        `seen` has the weaknesses that this fault showed for it, and `cells` has its
-        measured cells of the failure matrix. The test stays pending, and gets another fault, if other victims of the
-        same fault may have hidden its result, or if a weakness must be repeated. Otherwise it counts as tested, unless
-        the fault found nothing worse than advice and there is an `omission`: a reason why that proves nothing.
+        `seen` has the weaknesses that this fault showed for it, and `cells` has its measured cells of the failure
+        matrix. The test stays pending, and gets another fault, if other victims of the same fault may have hidden its
+        result, or if a weakness must be repeated.
         """
         alone = self.weaknesses.alone  # the tests whose next fault must hit no other victim
         if not seen and test not in alone and coverage.may_show_more_alone(application, trial, test):
@@ -298,13 +273,7 @@ class Findings:
         self._skip_pointless(application, trial, test)
 
     def _doubt_about_start(self, application: Application, trial: Trial, test: PlannedTest) -> Untested | None:
-        """Return why the fault has not shown whether the caller can start without its dependency, or None if it has.
-
-        A new pod that did not start can be judged only if a blackhole has shown whether running pods need the
-        dependency.
-
-        There is no doubt if a new pod became Ready before the rollback (`trial.lifted`).
-        """
+        """Return why the fault has not shown whether the caller can start without its dependency, or None if it has."""
         call = application.call(test)
         if any(pod.ready and pod.ready[0] <= trial.lifted for pod in trial.new_pods(call.caller)):
             return None
@@ -318,7 +287,6 @@ class Findings:
         return Untested(test, Omission.NOT_MEASURED, reason)
 
     def _doubt_about_isolation(self, application: Application, trial: Trial, test: PlannedTest) -> Untested | None:
-        """Return an omission if requests failed, and no blackhole has shown yet whether they need the dependency."""
         scene = Scene.of_call(trial, application, test)
         has_failures = any(map(trial.failures, (*trial.of([scene.service]), *scene.own_clients)))
         if not has_failures or application.call(test).ends in self._blackholed:
@@ -347,7 +315,6 @@ class Findings:
                     self.unmeasured[abrupt] = Untested(abrupt, Omission.UNSUPPORTED, reason)
 
     def give_up(self, test: PlannedTest, reason: str) -> None:
-        """List a test as not measured, so that it gets no further fault."""
         if test in self.weaknesses.suspected:
             reason = f"its fault could not be repeated: {reason}"
             self.weaknesses.give_up(test, reason)
@@ -392,7 +359,6 @@ class Findings:
         self._keep(shown.with_facts(set_aside=SetAside(reason, is_repeated=not given_up)))
 
     def _add_cells(self, rows: Sequence[Row], outcomes: Sequence[CellOutcome]) -> None:
-        """Record the outcomes, and update each cell for which the latest fault is the worst so far."""
         self.cells += outcomes
         for row in rows:
             for cell in row.cells:
@@ -402,7 +368,6 @@ class Findings:
                     self._measured_cells[PlannedTest(row.name, cell.scenario)] = measured
 
     def _add_call(self, application: Application, trial: Trial, test: PlannedTest, *, is_measured: bool) -> None:
-        """Record what a blackhole has shown: which requests work without the dependency, and whether it is hard."""
         call, scene = application.call(test), Scene.of_call(trial, application, test)
         served = needs.served(trial, call.caller)
         self._blackholed[call.ends] = dataclasses.replace(
@@ -416,7 +381,6 @@ class Findings:
 
 
 def _with_support(application: Application, trial: Trial, occurrence: Occurrence) -> Occurrence:
-    """Return the occurrence with its evidence, and with whether it is incurable or was repeated by the rollback."""
     weakness = replace(
         occurrence.weakness,
         is_incurable=control_group.is_incurable(trial, application, occurrence),

@@ -1,15 +1,8 @@
 """The five invariants that an application must keep in a fault.
 
-Each public check takes a `Scene` and yields an occurrence for each violation. An occurrence only names the symptom, and
-`causes` may name the reason later.
-
-Two other modules check parts of the invariants. `limits` checks availability against the policy's outage limits.
+Each check yields an occurrence for each violation. That only names the symptom, and `causes` may name the reason later.
+Two other modules check parts of the invariants: `limits` checks availability against the policy's outage limits, and
 `control_group` checks the isolation of the services that a fault should not have touched at all.
-
-A `trial` is the record of one fault, and a scene is its part about one disturbed service. An occurrence is a weakness
-as one fault has shown it, and `blamed` is its pair (service, dependency). A `Requests` object is one client with its
-calls. A scene's `own_clients` are the user's journeys and Locust requests. A journey's work is what the application has
-accepted from it. `trial.resumed` has, for each journey that broke, the service whose restart cured it.
 """
 
 from __future__ import annotations
@@ -77,12 +70,7 @@ def interrupted(scene: Scene) -> list[Requests]:
 
 
 def _recovered(scene: Scene) -> list[Requests]:
-    """Return the clients that reach the scene's service, failed during the trial, and recovered without a restart.
-
-    The candidates are the probes of the service and of its callers, and the user's journeys and Locust requests
-    (`own_clients`). A client is left out if it may need a service that still fails or was restarted, or if another
-    service on the same disrupted node may explain its failures.
-    """
+    """Return the clients that reach the scene's service, failed during the trial, and recovered without a restart."""
     trial, application = scene.trial, scene.application
     broken = {caller for name in (*trial.failing, *trial.restarted) for caller in application.callers_of(name)}
     reaching = [*trial.of([scene.service]), *trial.of(application.callers_of(scene.service) - {scene.service})]
@@ -96,10 +84,7 @@ def _recovered(scene: Scene) -> list[Requests]:
 
 
 def _has_other_cause(scene: Scene, requests: Requests) -> bool:
-    """Return whether the disrupted node also ran another service that these requests need.
-
-    The user's own code (`is_users`) may need any service, so for it every other service on the node counts.
-    """
+    """Return whether the disrupted node also ran another service that these requests need."""
     fault, application = scene.trial.fault, scene.application
     if not fault.hits_nodes:
         return False
@@ -108,11 +93,7 @@ def _has_other_cause(scene: Scene, requests: Requests) -> bool:
 
 
 def _rejected_sessions(trial: Trial, requests: Requests) -> list[Call]:
-    """Return the failed calls of a client with cookies that show that its session was lost.
-
-    These are rejections with an error that no stateless client of the same service got. Fewer than `MIN_CALLS` of them
-    prove nothing, and the list is then empty.
-    """
+    """Return the failed calls of a client with cookies that show that its session was lost."""
     if requests.probe is None or not requests.probe.cookies:
         return []
     others = (other for other in trial.of([requests.service]) if other.is_stateless)
@@ -127,9 +108,6 @@ def isolation(scene: Scene) -> Iterator[Occurrence]:
     """Yield the violations of isolation.
 
     A fault may restart no container except those of its victim, and may harm only the requests that need its victim.
-
-    Restarts are looked for in the callers of the scene's service, and in that service itself if the fault only took a
-    dependency from it. Harm to requests is checked only for a fault on calls.
     """
     own = [(scene.service, scene.dependency)] if scene.dependency else []
     restarts = [occurrence for names in (*own, *scene.callers()) for occurrence in _restarts(scene, *names)]
@@ -141,11 +119,7 @@ def isolation(scene: Scene) -> Iterator[Occurrence]:
 
 
 def _restarts(scene: Scene, service: str, dependency: str) -> Iterator[Occurrence]:
-    """Yield an occurrence if containers of `service` restarted while the fault disturbed its `dependency`.
-
-    A container counts if a liveness probe killed it, or if it exited by itself. A service that can't be tested, or that
-    failed already before the fault, is skipped.
-    """
+    """Yield an occurrence if containers of `service` restarted while the fault disturbed its `dependency`."""
     trial = scene.trial
     # Without the Kubernetes API, a leader can't renew its Lease and exits by design. Such exits don't count.
     may_be_leader = dependency == KUBERNETES_API
@@ -166,8 +140,7 @@ def _restarts(scene: Scene, service: str, dependency: str) -> Iterator[Occurrenc
 def _unready_while_serving(scene: Scene) -> Occurrence | None:
     """Return an occurrence if a pod turned unready without its dependency, although it was still serving requests.
 
-    Its readiness probe then depends on a dependency that some requests don't need. The requests must have succeeded
-    until a second before that. A restart is reported separately, so there is no occurrence then.
+    Its readiness probe then depends on a dependency that some requests don't need.
     """
     trial = scene.trial
     unready = trial.since_injection(at for pod in trial.pods_of(scene.service) for at in pod.unready)
@@ -178,7 +151,6 @@ def _unready_while_serving(scene: Scene) -> Occurrence | None:
         return None
     evidence = f"{requests.label} succeeded until a pod turned unready, {unready[0]:.0f} s into the fault"
     evidence += f"; then {summary(trial, requests)}" if trial.failures(requests) else ""
-    # A repetition must keep the fault in place for long enough to make a pod unready again.
     hold_s = hold_beyond_s(unready[0])
     return scene.occurrence(
         Invariant.ISOLATION, Kind.COUPLED_READINESS, evidence, requests, is_faint=False, hold_s=hold_s
@@ -186,7 +158,6 @@ def _unready_while_serving(scene: Scene) -> Occurrence | None:
 
 
 def _harm_to_independent_requests(scene: Scene) -> Occurrence | None:
-    """Return an occurrence if requests that don't need the dependency failed for at least `MIN_HARM_S` seconds."""
     trial = scene.trial
     for requests in needs.independent(scene):
         failed = [call for call in trial.failures(requests) if trial.in_place <= call.start <= trial.lifted]
@@ -221,9 +192,8 @@ def recovery(scene: Scene) -> Iterator[Occurrence]:
 def _broken_service(scene: Scene, service: str, dependency: str) -> Iterator[Occurrence]:
     """Yield an occurrence if `service` was still failing at the end of the trial.
 
-    `dependency` is what the fault took away from the service, and is empty if the fault hit the service's own pods. The
-    occurrence blames a pair (service, dependency). A service is not blamed if it calls another failing service, unless
-    it needed a restart of its own.
+    `dependency` is what the fault took away from the service, and is empty if the fault hit the service's own pods. A
+    service is not blamed if it calls another failing service, unless it needed a restart of its own.
     """
     trial = scene.trial
     may_be_root_cause = service in trial.restarted or scene.application.is_root(service, trial.failing)
@@ -253,8 +223,7 @@ def _blame_after_failed_restart(scene: Scene, service: str, dependency: str) -> 
     """Return the kind of weakness, and its service and dependency, if a service stays broken after its own restart.
 
     A restart would have cleared the service's own state, so the service that the fault hit must have lost state. If the
-    fault hit several (`dependency` is `NODE`), it is the one whose restart cured `service`. If that leads to no other
-    service, `service` itself is blamed for not recovering.
+    fault hit several (`dependency` is `NODE`), it is the one whose restart cured `service`.
     """
     is_one_of_several = dependency == NODE
     damaged = scene.trial.cured_by.get(service, service) if is_one_of_several else scene.service
@@ -264,10 +233,7 @@ def _blame_after_failed_restart(scene: Scene, service: str, dependency: str) -> 
 
 
 def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Occurrence]:
-    """Yield an occurrence for each journey that worked again only after a restart of `service`.
-
-    If the journey's calls succeeded but its work was lost, that violates integrity. Anything else violates recovery.
-    """
+    """Yield an occurrence for each journey that worked again only after a restart of `service`."""
     trial = scene.trial
     for journey in (requests for requests in trial.requests if trial.resumed.get(requests.name) == service):
         invariant, kind, blamed = Invariant.RECOVERY, Kind.NO_RECOVERY, (service, dependency)
@@ -286,12 +252,10 @@ def _cured_journeys(scene: Scene, service: str, dependency: str) -> Iterator[Occ
 
 
 def _is_down(trial: Trial, journey: Requests) -> bool:
-    """Return whether the journey's calls kept failing, and the repair of a broken service did not end that."""
     return journey.is_failing and journey.name not in trial.stalled
 
 
 def _broken_journeys(scene: Scene) -> Iterator[Occurrence]:
-    """Yield the user's clients that keep failing although their services look healthy, and that no restart cured."""
     trial = scene.trial
     broken = scene.application.affected(trial.fault).intersection(trial.failing)
     for client in scene.own_clients:
@@ -303,7 +267,6 @@ def _broken_journeys(scene: Scene) -> Iterator[Occurrence]:
 
 
 def _still_failing(trial: Trial, requests: Requests | None) -> str:
-    """Describe how a client still failed at the end of the trial. Without a client, describe an unready pod."""
     latest = trial.failures(requests)[-FAINT:] if requests else []  # the earlier ones are due to the fault itself
     what = f"{requests.label} still failed ({usual_error(latest)})" if requests else "a pod was not Ready"
     return f"{what} {trial.ended - trial.healthy:.0f} s after the fault was over"
@@ -331,11 +294,7 @@ def integrity(scene: Scene) -> Iterator[Occurrence]:
 
 
 def _accepted_without(scene: Scene, journey: Requests) -> str:
-    """Return the service that was unavailable while the journey's lost work was accepted.
-
-    For a fault on calls, that is the dependency. Otherwise it is the scene's service, or an empty string if some of the
-    lost work had been accepted before the fault.
-    """
+    """Return the service that was unavailable while the journey's lost work was accepted."""
     trial = scene.trial
     if trial.fault.procedure.hits is Hits.CALL:
         return scene.dependency
@@ -345,10 +304,7 @@ def _accepted_without(scene: Scene, journey: Requests) -> str:
 
 
 def _wrong_work(trial: Trial, journey: Requests) -> str:
-    """Describe the journey's accepted calls that never passed their check, or return an empty string.
-
-    The text quotes the message of the failed check, because only the user's code knows what is wrong with the work.
-    """
+    """The text quotes the failed check, because only the user's code knows what is wrong with the work."""
     work = trial.work.get(journey.name)
     if work is None or not work.lost or work.problem:
         return ""

@@ -72,8 +72,7 @@ def _of_journeys(
 ) -> Iterator[Occurrence]:
     """Yield an occurrence for each journey whose outage exceeded its limit, once for each victim that may be the cause.
 
-    A journey is the user's own function that acts as a client, and a victim is a service, node or zone that the fault
-    hit. `explained` has the services that already have a weakness or a long outage. Their effect on a journey is not
+    `explained` has the services that already have a weakness or a long outage. Their effect on a journey is not
     reported again.
     """
     fault = trial.fault
@@ -119,7 +118,6 @@ def journey_limit_s(application: Application, fault: PlannedFault, victim: str) 
 
 
 def _tested(fault: PlannedFault, victim: str) -> list[str]:
-    """Return the services that one victim of the fault tests."""
     return [test.service for test in fault.tests] if fault.hits_nodes else [victim]
 
 

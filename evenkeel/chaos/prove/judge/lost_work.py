@@ -22,7 +22,6 @@ class Losses:
         self._by_service: dict[str, set[tuple[str, str]]] = defaultdict(set)
 
     def add(self, occurrences: Iterable[Occurrence]) -> None:
-        """Add what a fault has shown."""
         for occurrence in occurrences:
             if occurrence.weakness.kind is WeaknessKind.WORK_LOST and occurrence.requests:
                 self._by_service[occurrence.weakness.service].add(
@@ -44,7 +43,6 @@ class Losses:
         return has_kept_older_work and losses <= self._by_service[caller.service]
 
     def merged(self, weaknesses: Sequence[Weakness]) -> list[Weakness]:
-        """Return the weaknesses that no other weakness explains. Each also lists the faults of those it explains."""
         return [
             _with_faults_of([other for other in weaknesses if self.explains(weakness, other)], weakness)
             for weakness in weaknesses

@@ -1,10 +1,4 @@
-"""Tells from a fault on a service's calls which requests need the dependency, and which can do without it.
-
-A `trial` is the record of one fault, and a `scene` is its part about one service. The fault is in place from
-`trial.in_place` to `trial.lifted`. A blackhole is the fault that drops the calls to the dependency, and then refuses
-them for its last seconds. A `Requests` object is one client with its calls. It is real if it is more than a health
-check.
-"""
+"""Tells from a fault on a service's calls which requests need the dependency, and which can do without it."""
 
 from __future__ import annotations
 
@@ -41,10 +35,7 @@ def independent(scene: Scene) -> list[Requests]:
 
 
 def _succeeds_without(trial: Trial, requests: Requests) -> bool:
-    """Return whether all calls of a client succeeded, either throughout the blackhole or during its final refusal.
-
-    The period must have at least `MIN_CALLS` calls, and that many must have ended before the rollback.
-    """
+    """Return whether all calls of a client succeeded, either throughout the blackhole or during its final refusal."""
     starts = (trial.in_place, trial.lifted - FINAL_REFUSAL_S)
     periods = (requests.started_between(start, trial.lifted - LAST_CALLS_S) for start in starts)
     return any(
@@ -54,10 +45,6 @@ def _succeeds_without(trial: Trial, requests: Requests) -> bool:
 
 
 def served(trial: Trial, service: str, until: float = inf) -> Requests | None:
-    """Return a real, stateless client of the service whose calls all succeeded during the fault, or None.
-
-    Calls that began after the monotonic time `until` are ignored.
-    """
     for requests in trial.of([service]):
         sent = requests.started_between(trial.in_place, min(until, trial.lifted))
         if requests.may_be_real and requests.is_stateless and len(sent) >= MIN_CALLS and all(call.ok for call in sent):
@@ -93,7 +80,6 @@ def falling_back_late(scene: Scene) -> Requests | None:
 
 
 def _first_calls(trial: Trial, service: str, until: float) -> Iterator[tuple[Requests, list[Call]]]:
-    """Yield each client of the service with its calls from the fault's first seconds, if it made enough of them."""
     for requests in trial.of([service]):
         sent = requests.started_between(trial.in_place, min(until, trial.in_place + UNQUEUED_S, trial.lifted - HANG_S))
         if len(sent) >= MIN_CALLS:
@@ -101,7 +87,6 @@ def _first_calls(trial: Trial, service: str, until: float) -> Iterator[tuple[Req
 
 
 def needing(scene: Scene) -> Requests | None:
-    """Return the first client whose failures during the fault show that it needs the dependency, or None."""
     trial = scene.trial
     for requests in (*trial.of([scene.service]), *scene.own_clients):
         sent = requests.started_between(trial.in_place, trial.lifted)

@@ -22,9 +22,8 @@ _TIED_TO_A_POD = (WeaknessKind.CUT_AT_SHUTDOWN, WeaknessKind.READY_TOO_EARLY)
 def is_repeated_by_rollback(application: Application, trial: Trial, occurrence: Occurrence) -> bool:
     """Return whether the rollout of one service and its rollback have each shown the weakness, with other pods.
 
-    `trial` is the record of the fault, and `occurrence` is a weakness that was seen in it. The trial is split in two
-    where the rollback began (`trial.lifted`) and the old pods had exited, and each half is diagnosed on its own. This
-    applies only to weaknesses that show when a pod starts or stops.
+    The trial is split in two where the rollback began (`trial.lifted`) and the old pods had exited, and each half is
+    diagnosed on its own. This applies only to weaknesses that show when a pod starts or stops.
     """
     fault, requests = trial.fault, occurrence.requests
     if fault.kind is not Scenario.ROLLOUT or len(fault.victims) > 1:
@@ -47,11 +46,9 @@ def is_repeated_by_rollback(application: Application, trial: Trial, occurrence: 
 
 
 def _longest_success_s(trial: Trial, requests: Requests) -> float:
-    """Return the longest time in the trial, in seconds, in which no call of this client failed."""
     times = sorted([trial.injected, *(call.start for call in trial.failures(requests)), trial.ended])
     return max(end - start for start, end in pairwise(times))
 
 
 def _since(requests: Requests, start: float) -> Requests:
-    """Return the client with only the calls that began at or after `start`."""
     return replace(requests, history=structs.replace(requests.history, calls=requests.started_between(start, inf)))

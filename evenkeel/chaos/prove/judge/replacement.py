@@ -1,8 +1,4 @@
-"""Joins failed requests with the pods that were starting or stopping at that time.
-
-A `trial` is the record of one fault, and a `Requests` object is one client with its calls. `pod.ready` lists the times
-at which a pod became Ready. `PROPAGATION_S` is how long a change of the endpoints takes to reach the proxies.
-"""
+"""Joins failed requests with the pods that were starting or stopping at that time."""
 
 from __future__ import annotations
 
@@ -22,17 +18,11 @@ _RESPONSES = (*REJECTIONS, ProbeOutcome.NOT_SERVING, ProbeOutcome.OK)  # a pod w
 
 @dataclass(frozen=True)
 class Replacement:
-    """The old and the new pods of one service in a trial."""
-
     trial: Trial
     service: str
 
     def after_start_s(self, call: Call) -> float:
-        """Return the seconds from a new pod becoming Ready to the start of a call.
-
-        Only the new pods that were Ready throughout the call count, and of those the one that became Ready last. The
-        result is infinite if there is no such pod.
-        """
+        """Return the seconds from a new pod becoming Ready to the start of a call."""
         new = (pod for pod in self.trial.new_pods(self.service) if pod.ready)
         serving = (pod for pod in new if pod.ready[0] <= call.start and call.end < min([pod.deleted, *pod.unready]))
         return call.start - max((pod.ready[0] for pod in serving), default=-inf)
@@ -40,8 +30,7 @@ class Replacement:
     def failed_on_new_pod(self, requests: Requests) -> list[Call]:
         """Return the client's failures that only a new, Ready pod can have caused.
 
-        Only a stateless probe of this service can show that. Its failures must begin soon after the pod became Ready,
-        and a failure that may have reached a stopping pod is left out.
+        Only a stateless probe of this service can show that.
         """
         if requests.service != self.service or requests.probe is None or not requests.is_stateless:
             return []
@@ -49,7 +38,6 @@ class Replacement:
         outcomes_from_pod = (
             _RESPONSES if is_by_name(requests.probe) else (*_RESPONSES, ProbeOutcome.REFUSED, ProbeOutcome.CLOSED)
         )
-        # `after_start_s` is finite only for the calls during which a new pod was Ready.
         failed = [call for call in self.trial.failures(requests) if self.after_start_s(call) < inf]
         begins_when_ready = any(self.after_start_s(call) <= 2 * PROPAGATION_S for call in failed)
         if not begins_when_ready:
@@ -71,11 +59,9 @@ class Replacement:
         return outcome(call) in REJECTIONS and any(created <= call.start <= ready for created, ready in starts)
 
     def is_cold_start(self, call: Call) -> bool:
-        """Return whether a response was right but late, and among the first that a new pod can have given."""
         return outcome(call) is ProbeOutcome.OK and self.after_start_s(call) <= PROPAGATION_S
 
     def may_have_reached_stopping_pod(self, call: Call) -> bool:
-        """Return whether a request on a new connection may have been on a pod after its deletion."""
         return any(_may_have_reached(pod, call) for pod in self._stopped)
 
     def is_cut(self, requests: Requests, call: Call) -> bool:
@@ -104,5 +90,4 @@ class Replacement:
 
 
 def _may_have_reached(pod: PodLife, call: Call) -> bool:
-    """Return whether a call overlaps the time between the pod's deletion and its removal from all proxies."""
     return call.start <= pod.deleted + PROPAGATION_S and call.end >= pod.deleted

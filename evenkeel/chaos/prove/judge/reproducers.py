@@ -1,9 +1,4 @@
-"""Writes, for a weakness, a short pytest file that uses only the public API and fails until the weakness is fixed.
-
-Its `test` is the test of the plan that the fault ran, and its
-`requests` is the client that showed the weakness, if any. A journey is a function of the user that acts as a client,
-and a burst is a number of its calls that overlap.
-"""
+"""Writes, for a weakness, a short pytest file that uses only the public API and fails until the weakness is fixed."""
 
 from __future__ import annotations
 
@@ -56,7 +51,6 @@ def {name}(chaos: Chaos) -> None:
 
 
 def file_name(application: Application, weakness: Weakness) -> str:
-    """Return the path of the weakness' test within a run's directory."""
     return f"{FOLDER}/{_name(application, weakness)}.py"
 
 
@@ -70,7 +64,6 @@ def _name(application: Application, weakness: Weakness) -> str:
 
 
 def pytest_command(settings: Settings, path: str) -> str:
-    """Return the command that runs the tests at `path` on the run's cluster."""
     names = ("cluster", "kubeconfig", "context", "namespace", "profile", "policy")
     options = {name: getattr(settings, name) for name in names}
     given = [f"--{name}={value}" for name, value in options.items() if value and value != getattr(Settings(), name)]
@@ -93,7 +86,6 @@ def _command(settings: Settings, file: str) -> str:
 
 
 def source(application: Application, occurrence: Occurrence, settings: Settings) -> str:
-    """Return the content of the test file."""
     weakness = occurrence.weakness
     body = "\n".join(_body(application, occurrence, settings))
     imports = "".join(f"import {module}\n" for module, use in _MODULE_USES.items() if use in body)
@@ -118,7 +110,6 @@ def _in_docstring(text: str) -> str:
 
 
 def _call(function: str, *values: object, **named: object) -> str:
-    """Return the code of a call to a method of the `chaos` fixture. Keyword arguments that are empty are left out."""
     given = {name: value for name, value in named.items() if value != ""}
     arguments = [*map(_literal, values), *(f"{name}={_literal(value)}" for name, value in given.items())]
     return f"chaos.{function}({', '.join(arguments)})"
@@ -143,17 +134,12 @@ def _indented(lines: list[str]) -> list[str]:
 
 
 def _app(service: Service) -> str:
-    """Return the text by which a test names the service in an `app` argument."""
     app = service.app
     return f"service/{service.row.name}" if app.is_custom and app.service and not service.members else app.argument
 
 
 def _body(application: Application, occurrence: Occurrence, settings: Settings) -> list[str]:
-    """Return the lines of the test function. They are built from the inside out: assertions, fault, then clients.
-
-    The fault and the assertions are repeated in a loop if the failures were few (`is_faint`) or did not show in every
-    fault. An exceeded limit that no client has shown needs only `assert_survives`.
-    """
+    """Return the lines of the test function."""
     if occurrence.weakness.kind is Kind.LIMIT_EXCEEDED and occurrence.requests is None:
         hit = application.services[occurrence.test.service]
         return [_call("assert_survives", PROCEDURES[occurrence.test.kind].fault, app=_app(hit))]
@@ -198,10 +184,6 @@ def _stays_up(seconds: float) -> str:
 
 
 def _with_client(application: Application, occurrence: Occurrence, settings: Settings, lines: list[str]) -> list[str]:
-    """Return `lines` inside a `with` statement that runs the client which has shown the weakness.
-
-    If no client has shown it, the service is probed only if the fault needs requests to have an effect.
-    """
     requests = occurrence.requests
     if requests is None:
         service = application.services[occurrence.weakness.service]
@@ -224,11 +206,7 @@ def _with_client(application: Application, occurrence: Occurrence, settings: Set
 
 
 def _journeys(occurrence: Occurrence) -> dict[str, str]:
-    """Return a variable name for each journey that the test must run, by the journey's PATH::NAME.
-
-    If a client has shown the weakness, the test needs only the journeys that had a burst. Otherwise it needs all
-    journeys that may reach the victim.
-    """
+    """Return a variable name for each journey that the test must run, by the journey's PATH::NAME."""
     own = occurrence.requests.journey if occurrence.requests else ""
     needed = occurrence.bursts if occurrence.requests else occurrence.journeys
     return {
@@ -248,7 +226,6 @@ def _is_restart_of_other(occurrence: Occurrence) -> bool:
 
 
 def _steps(application: Application, occurrence: Occurrence, within: list[str]) -> list[str]:
-    """Return the steps of the scenario as code. Each `with` statement encloses all later steps, and then `within`."""
     lines = within
     for step in reversed(PROCEDURES[occurrence.test.kind].steps):
         if not (step is ScenarioStep.AWAIT_RECOVERY and within):  # `within` has its own waits
@@ -257,12 +234,7 @@ def _steps(application: Application, occurrence: Occurrence, within: list[str]) 
 
 
 def _step(application: Application, occurrence: Occurrence, step: ScenarioStep, rest: list[str]) -> list[str]:
-    """Return the lines of test code for one step of the scenario, followed by or enclosing the lines `rest`.
-
-    `occurrence` is the weakness that the test must reproduce, and `rest` is the code of the later steps. A step that
-    starts something, such as a fault, becomes a `with` statement around `rest`. A burst is a number of additional,
-    overlapping calls of a journey.
-    """
+    """Return the lines of test code for one step of the scenario, followed by or enclosing the lines `rest`."""
     test = occurrence.test
     service = application.services[test.service]
     bursts = [f"{name}.burst()" for reference, name in _journeys(occurrence).items() if reference in occurrence.bursts]
@@ -305,8 +277,7 @@ def _step(application: Application, occurrence: Occurrence, step: ScenarioStep, 
 def _fault(application: Application, test: PlannedTest, **options: bool) -> str:
     """Return the code of the `chaos.fault(...)` call that injects the test's fault.
 
-    A fault on calls names them as `edges`, in the form `caller=dependency`. Any other fault names as `app` the workload
-    that it hits. The restart of a prerequisite also names the caller, so that its recovery is awaited.
+    The restart of a prerequisite also names the caller, so that its recovery is awaited.
     """
     procedure = PROCEDURES[test.kind]
     service = application.services[test.service]
@@ -341,10 +312,10 @@ def _hold(occurrence: Occurrence, caller: Service) -> str:
 
 
 def _recovery(fault: Scenario | Stage, service: Service) -> str:
-    """Return the line that waits for the recovery of the pods.
+    """A rollout or pod loss gets a generous timeout.
 
-    A rollout or pod loss gets a generous timeout. The test is about requests, so it must not fail because pods start
-    slowly, or because the fix makes them start more slowly.
+    The test is about requests, so it must not fail because pods start slowly, or because the fix makes them start more
+    slowly.
     """
     if fault not in (Scenario.POD, Scenario.ROLLOUT):
         return "fault.wait_for_recovery()"
@@ -355,9 +326,7 @@ def _recovery(fault: Scenario | Stage, service: Service) -> str:
 def _assertions(application: Application, occurrence: Occurrence) -> tuple[list[str], list[str]]:
     """Return the test code that fails while the weakness exists, as two lists of lines.
 
-    The first list goes inside the `with` statement that holds the fault, and the second after it. Damage that outlasts
-    the fault is tested by waiting for recovery: `is_stalled` means that a journey's work is no longer done, and `lasts`
-    that the client kept failing. Otherwise, the kind of the weakness decides what is asserted.
+    The first list goes inside the `with` statement that holds the fault, and the second after it.
     """
     kind, test = occurrence.weakness.kind, occurrence.test
     service = application.services[occurrence.weakness.service]

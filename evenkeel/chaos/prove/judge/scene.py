@@ -1,9 +1,4 @@
-"""A scene is the part of a trial that concerns one service. Invariants, causes and advice each examine a scene.
-
-A trial is the record of one fault. A shared
-fault has several. A `Requests` object is one client with its calls: a probe of one `service`, or the user's own code
-(`is_users`). A journey's `entries` are the services to which it connects, and are empty if that is unknown.
-"""
+"""A scene is the part of a trial that concerns one service. Invariants, causes and advice each examine a scene."""
 
 from __future__ import annotations
 
@@ -35,7 +30,6 @@ class Scene:
 
     @classmethod
     def of_call(cls, trial: Trial, application: Application, test: PlannedTest) -> Scene:
-        """Return the scene of the caller that `test` names."""
         return cls(trial, application, test, test.service, test.dependency)
 
     @property
@@ -44,11 +38,7 @@ class Scene:
         return own_clients(self.application, self.trial, self.trial.fault.victim_of(self.test))
 
     def callers(self) -> Iterator[tuple[str, str]]:
-        """Yield a pair (caller, service that it calls) for each direct or indirect caller of the scene's service.
-
-        The second item is the scene's service for a direct caller, and otherwise a service in between. Callers that
-        have a scene of their own in this fault are left out.
-        """
+        """Yield a pair (caller, service that it calls) for each direct or indirect caller of the scene's service."""
         fault = self.trial.fault
         callers = self.application.callers_of(self.service)
         have_own_scenes = {test.service for test in fault.tests if fault.procedure.is_about_callers}
@@ -65,12 +55,7 @@ class Scene:
         blamed: tuple[str, str] | None = None,
         **fields: Any,
     ) -> Occurrence:
-        """Return an `Occurrence`: a weakness that this scene has shown, with what a test needs to show it again.
-
-        `invariant` is the condition that was violated. Without one, the occurrence is only advice. `requests` is the
-        client that has shown the weakness. `blamed` is the pair (service, dependency) of the weakness, and defaults to
-        that of the scene. `fields` override fields of the `Occurrence`.
-        """
+        """Without an `invariant`, the occurrence is only advice. `blamed` is the pair (service, dependency)."""
         service, dependency = blamed or (self.service, self.dependency)
         failed = self.trial.failures(requests) if requests else []
         if requests is not None and requests.service not in ("", service):
@@ -99,14 +84,12 @@ class Scene:
         return suspects(self.application, self.trial.fault, requests) - {self.trial.fault.victim_of(self.test)}
 
     def rivals(self, service: str) -> frozenset[str]:
-        """Return the fault's other victims that may have disturbed a service."""
         fault = self.trial.fault
         if fault.kind is Stage.BLACKHOLE and service == self.test.service:
             return frozenset()  # the callers in a shared blackhole can't reach each other
         return self.application.suspects(fault, service) - {fault.victim_of(self.test)}
 
     def loses_several(self, service: str) -> bool:
-        """Return whether the disrupted nodes ran pods of at least two services among `service` and its dependencies."""
         fault = self.trial.fault
         if not fault.hits_nodes:
             return False
@@ -143,9 +126,8 @@ def scenes(trial: Trial, application: Application) -> Iterator[Scene]:
 
 
 def suspects(application: Application, fault: PlannedFault, requests: Requests) -> frozenset[str]:
-    """Return the victims of a fault that may have disturbed a client.
-
-    If a journey is not known to need any of the victims, all are returned, because it may have an unknown dependency.
+    """If a journey is not known to need any of the victims, all are returned, because it may have an unknown
+    dependency.
     """
     if requests.service:
         return application.suspects(fault, requests.service)
@@ -174,16 +156,12 @@ def own_clients(application: Application, trial: Trial, victim: str) -> list[Req
 
 
 def _is_harmed(trial: Trial, bystander: Requests) -> bool:
-    """Return whether a journey that is not known to need the victim has lost work, still fails, or failed often.
-
-    A single failure does not count, because it is more likely noise than an unknown dependency.
-    """
+    """A single failure does not count, because it is more likely noise than an unknown dependency."""
     has_lost_work = bystander.name in trial.work and trial.work[bystander.name].lost > 0
     return has_lost_work or bystander.is_failing or trial.has_failed_often(bystander)
 
 
 def journeys_through(application: Application, trial: Trial, service: str) -> list[Requests]:
-    """Return the journeys of a trial, except those that are known not to need the service."""
     return [client for client in trial.requests if client.journey and application.may_need(client.entries, [service])]
 
 
@@ -195,5 +173,4 @@ def summary(trial: Trial, requests: Requests, failed: Sequence[Call] | None = No
 
 
 def usual_error(failed: Sequence[Call]) -> str:
-    """Return the most frequent error of these calls, or an empty string."""
     return Counter(call.error for call in failed).most_common(1)[0][0] if failed else ""

@@ -17,9 +17,8 @@ from evenkeel.chaos.prove.plan.model import Application
 def tested_by(application: Application, trial: Trial, test: PlannedTest) -> Iterator[tuple[str, str]]:
     """Yield each service that the test's fault has tested, with the request that did it.
 
-    `trial` is the record of the fault. Only real requests count, which show more than that a service is reachable. A
-    request to the test's service always counts. So does the user's own code, if that service is the application's
-    only entry point.
+    Only real requests count, which show more than that a service is reachable. A request to the test's service always
+    counts. So does the user's own code, if that service is the application's only entry point.
 
     A caller's request or a journey counts if it failed when only that service was disturbed. A configured address or an
     open connection is not enough, because the request may never use it.

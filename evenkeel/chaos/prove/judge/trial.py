@@ -1,7 +1,4 @@
-"""All that was recorded around one fault. Invariants and causes are pure functions of it.
-
-Times are on the monotonic clock.
-"""
+"""All that was recorded around one fault, on the monotonic clock. Invariants and causes are pure functions of it."""
 
 from __future__ import annotations
 
@@ -50,7 +47,6 @@ class Requests:
 
     @property
     def is_users(self) -> bool:
-        """Whether the user's own code makes the calls."""
         return self.probe is None
 
     @property
@@ -65,12 +61,10 @@ class Requests:
 
     @property
     def is_defined(self) -> bool:
-        """Whether the client is a probe that the policy defines, and its calls may be real."""
         return self.probe is not None and self.probe.functional and self.may_be_real
 
     @property
     def is_stateless(self) -> bool:
-        """Whether each call is known to be independent of the earlier ones."""
         return self.probe is not None and not (self.probe.reuse or self.probe.cookies)
 
     @property
@@ -79,20 +73,16 @@ class Requests:
         return self.name if self.probe is None else self.name.replace(f" to {self.probe.service}", "")
 
     def connects_to(self, service: str) -> bool:
-        """Return whether each call opens a new connection to this Service, named NAMESPACE/NAME."""
         return self.is_stateless and self.probe is not None and self.probe.service == service
 
     def was_throttled_since(self, start: float) -> bool:
-        """Return whether a rate limit has kept the client from measuring at any time after `start`."""
         return bool(self.throttled) and self.throttled[-1] >= start
 
     @property
     def is_throttled(self) -> bool:
-        """Whether a rate limit keeps the client from measuring now."""
         return self.was_throttled_since(self.history.end - CLIENT_STEADY_S)
 
     def started_between(self, start: float, end: float) -> list[Call]:
-        """Return the calls that began in that period."""
         return [call for call in self.history.calls if start <= call.start <= end]
 
     def until(self, end: float) -> Requests:
@@ -103,14 +93,12 @@ class Requests:
         return replace(self, history=history, throttled=[at for at in self.throttled if at <= end])
 
     def _latest(self, seconds: float) -> list[Call]:
-        """Return the calls that ended in the last `seconds`, or the last `MIN_CALLS` calls if those are more."""
         calls = sorted(self.history.calls, key=lambda call: call.end)
         recent = [call for call in calls if call.end > self.history.end - seconds]
         return max(recent, calls[-MIN_CALLS:], key=len)
 
     @property
     def is_steady(self) -> bool:
-        """Whether the latest calls have succeeded, and so many that they can't all have missed a bad replica."""
         return self._has_just_succeeded and not self.is_flapping
 
     @property
@@ -118,17 +106,14 @@ class Requests:
         """Whether failures have lately alternated with successes, as they do while one replica is broken."""
         calls = self.history.calls
         last = max((number for number, call in enumerate(calls) if not call.ok), default=None)
-        # The last failure is no longer recent after `FLAPPING_CALLS` calls or `FLAPPING_S` seconds.
         if last is None or len(calls) - last > FLAPPING_CALLS or self.history.end - calls[last].end > FLAPPING_S:
             return False
-        # The period before it must have at least two separate runs of failures, and `MIN_CALLS` failures in total.
         failures = [not call.ok for call in calls[: last + 1] if call.end > calls[last].end - FLAPPING_S]
         outages = sum(has_failed for has_failed, _ in groupby(failures[-FLAPPING_CALLS:]))
         return outages > 1 and sum(failures[-FLAPPING_CALLS:]) >= MIN_CALLS
 
     @property
     def _has_just_succeeded(self) -> bool:
-        """Whether the last `CLIENT_STEADY_S` seconds were measured, and none of their calls failed or is overdue."""
         history, latest = self.history, self._latest(CLIENT_STEADY_S)
         timeout_s = probes.HANG_S if self.probe is None else self.probe.timeout_s
         is_overdue = any(start < history.end - timeout_s for start in history.in_flight)
@@ -138,7 +123,6 @@ class Requests:
 
     @property
     def is_failing(self) -> bool:
-        """Whether several of the latest calls have failed, and no steady period has followed."""
         if self.is_throttled:  # its latest calls are out of date
             return False
         return (
@@ -147,19 +131,16 @@ class Requests:
 
     @property
     def has_gone_down(self) -> bool:
-        """Whether all of the latest calls have failed, and an earlier one has not."""
         return any(call.ok for call in self.history.calls) and not any(
             call.ok for call in self._latest(CLIENT_STEADY_S)
         )
 
 
 def is_server_error(call: Call) -> bool:
-    """Return whether a probe got a status of 500 or more."""
     return isinstance(call, Sample) and call.status >= HTTPStatus.INTERNAL_SERVER_ERROR
 
 
 def mostly(answers: Iterable[bool]) -> bool:
-    """Return whether at least the share `MOST` of the answers is true."""
     given = list(answers)
     return sum(given) >= MOST * len(given)
 
@@ -201,35 +182,30 @@ class Trial:
     cpu_wait: float = 0.0  # the share of the time in which a process had no CPU, if all nodes share a machine
 
     def of(self, services: Collection[str]) -> list[Requests]:
-        """Return the requests to these services."""
         return [requests for requests in self.requests if requests.service in services]
 
     def pods_of(self, service: str) -> list[PodLife]:
-        """Return the pods that a service had at any time from the injection on."""
         return [pod for pod in self.pods if service in pod.services and pod.deleted >= self.injected]
 
     def new_pods(self, service: str) -> list[PodLife]:
-        """Return the pods of a service that were created after the injection."""
         return [pod for pod in self.pods_of(service) if pod.created > self.injected]
 
     def since_injection(self, times: Iterable[float]) -> list[float]:
-        """Return the seconds from the injection to each of these times that is within the trial, in order."""
         return sorted(at - self.injected for at in times if self.injected <= at <= self.ended)
 
     def start_times(self) -> dict[str, float]:
-        """Return the seconds that the slowest new pod of each probe took to become Ready, if nothing held it up."""
+        """Return the seconds that the slowest new pod of each victim took to become Ready, if nothing held it up."""
         probe_names = self.fault.victims if self.fault.kind in (Scenario.ROLLOUT, Scenario.POD) else ()
         new = {name: [pod for pod in self.new_pods(name) if pod.ready] for name in probe_names}
         return {name: max(pod.ready[0] - pod.created for pod in pods) for name, pods in new.items() if pods}
 
     def stop_times(self) -> dict[str, float]:
-        """Return the seconds from the deletion to the exit of the slowest pod, for each probe of a rollout."""
+        """Return the seconds from the deletion to the exit of the slowest pod, for each victim of a rollout."""
         probe_names = self.fault.victims if self.fault.kind is Scenario.ROLLOUT else ()
         old = {name: [pod for pod in self.pods_of(name) if pod.exited < inf] for name in probe_names}
         return {name: max(pod.exited - pod.deleted for pod in pods) for name, pods in old.items() if pods}
 
     def calls(self, requests: Requests) -> list[Call]:
-        """Return the calls that the fault may have affected."""
         return requests.history.between(self.injected, self.ended)
 
     def failures(self, requests: Requests) -> list[Call]:
@@ -240,7 +216,6 @@ class Trial:
         return failed if not noise or len(failed) > NOISE_FACTOR * (noise * len(calls) + 1) else []
 
     def has_failed_often(self, requests: Requests) -> bool:
-        """Return whether enough calls have failed to count against a client that does not need the fault's victim."""
         return len(self.failures(requests)) >= MIN_BYSTANDER_FAILURES
 
     def unmeasured(self, requests: Requests) -> list[tuple[float, float]]:
@@ -250,8 +225,8 @@ class Trial:
     def gap_s(self, requests: Requests) -> float:
         """Return the longest time since the injection in which it is unknown what these requests experienced.
 
-        That is the longest time for which the client itself did not run. It is infinite if the client's record has a
-        problem, or is incomplete up to the time at which the pods were healthy again.
+        It is infinite if the client's record has a problem, or is incomplete up to the time at which the pods were
+        healthy again.
         """
         history = requests.history
         if history.problem or not history.is_complete(self.healthy):

@@ -67,7 +67,6 @@ def observe_cluster(settings: Settings, *namespaces: str) -> Observations:
 
 
 def single_process_services(settings: Settings, application: Application) -> set[str]:
-    """Return the services whose container runs only one process, as far as a shell on the nodes shows that."""
     cluster = settings.open_cluster()
     found: set[str] = set()
     if _why_no_shell(settings, settings.load_profile(), cluster):
@@ -82,10 +81,7 @@ def single_process_services(settings: Settings, application: Application) -> set
 
 
 def unknown_calls(application: Application, observations: Observations, declared: Collection[str]) -> list[Untested]:
-    """Return an `Untested` entry for each service whose calls could not be observed and are not declared either.
-
-    `declared` has the keys of the policy's `dependencies`.
-    """
+    """Return an `Untested` entry for each service whose calls could not be observed and are not declared either."""
     return [
         Untested(PlannedTest(name), Omission.NOT_MEASURED, UNOBSERVED)
         for name, service in application.services.items()
@@ -95,7 +91,6 @@ def unknown_calls(application: Application, observations: Observations, declared
 
 
 def _why_no_shell(settings: Settings, profile: Profile, cluster: Cluster) -> str:
-    """Return why this run can't open a shell on the nodes, or an empty string if it can."""
     if cluster.confined_to:
         return f"this run is confined to the namespace {cluster.confined_to}"
     if not settings.allow_disruption or preparation.not_permitted(settings, profile, cluster):

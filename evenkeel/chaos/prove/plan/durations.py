@@ -1,7 +1,4 @@
-"""Estimates how long a fault takes, from the failure matrix and the timing of the pods.
-
-A fault's victims are what it hits, and its tests are the tests of the plan that it covers.
-"""
+"""Estimates how long a fault takes, from the failure matrix and the timing of the pods."""
 
 from __future__ import annotations
 
@@ -35,8 +32,8 @@ MAX_NODE_OBSERVATION_S = 460.0  # as in the faults that cut the power of a worke
 MAX_CONTROL_PLANE_OBSERVATION_S = 90.0
 MIN_HOLD_S = 14.0  # long enough for the first requests of a blackhole to reach a probe pod's timeout
 MAX_HOLD_S = 100.0
-# How long refused calls are observed at the end of a blackhole. They begin a second earlier, so queued requests can
-# end.
+# How long refused calls are observed at the end of a blackhole. They begin a second earlier, so that queued requests
+# can end.
 FINAL_REFUSAL_S = 3.5
 PROBE_MARGIN_S = 3.0
 ONSET_FACTOR = 1.5
@@ -54,7 +51,6 @@ _STEPS_S = {
 def with_duration(application: Application, fault: PlannedFault, slowdown: float = 1.0) -> PlannedFault:
     """Return `fault` with its estimated outage, recovery time and total duration, in seconds.
 
-    The total has the fault, its rollback, fixed overheads, and the restart of callers that are known to stay broken.
     `slowdown` is the factor by which earlier faults of this kind took longer than their estimates.
     """
     recovery_s, rollback_s = _recovery_and_rollback_s(application, fault)
@@ -90,20 +86,15 @@ def meets_liveness_probes(kind: FaultKind) -> bool:
 
 
 def hold_beyond_s(onset_s: float) -> float:
-    """Return for how many seconds to hold the repetition of a fault that took `onset_s` seconds to harm a pod.
-
-    The repetition lasts longer, because the application may cache the result of its health check.
-    """
+    """The repetition lasts longer, because the application may cache the result of its health check."""
     return min(ONSET_FACTOR * onset_s, MAX_HOLD_S)
 
 
 def start_timeout_s(service: Service) -> float:
-    """Return after how long a new pod counts as unable to start."""
     return max(MIN_START_TIMEOUT_S, 3 * service.start_s + service.stop_s)
 
 
 def slowest_start_s(application: Application, names: Collection[str]) -> float:
-    """Return how long a new pod of the slowest of these services usually takes to become Ready."""
     return max((service.start_s for name, service in application.services.items() if name in names), default=0.0)
 
 
@@ -116,8 +107,7 @@ def withdrawal_s(application: Application, services: Collection[str]) -> float:
 def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
     """Return the services that are known not to recover from the fault.
 
-    `call.breaks_caller` means that an earlier fault has left the caller broken after it lost that dependency. This
-    matters only for the kinds of fault that take the dependency away from a running caller.
+    This matters only for the kinds of fault that take the dependency away from a running caller.
     """
     if fault.kind in (Stage.BLACKHOLE, Stage.RESTARTED):
         return {test.service for test in fault.tests if application.call(test).breaks_caller}
@@ -128,10 +118,9 @@ def broken_callers(application: Application, fault: PlannedFault) -> set[str]:
 
 
 def _away_s(application: Application, test: PlannedTest) -> float:
-    """Return for how many seconds the dependency stays away while a new pod of the caller starts.
+    """A caller that can serve without the dependency gets its full start timeout.
 
-    A caller that can serve without the dependency gets its full start timeout. Any other caller is not expected to
-    start, and only needs enough time to try.
+    Any other caller is not expected to start, and only needs enough time to try.
     """
     caller = application.services[test.service]
     if application.call(test).serves:
@@ -151,11 +140,7 @@ def _outages_s(application: Application, fault: PlannedFault) -> list[float | No
 
 
 def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> tuple[float, float]:
-    """Return the estimated seconds for which the fault stays in place, and the seconds that its rollback takes.
-
-    A network filter (`is_held`) stays for a set time. Most other faults stay until the services that they hit have
-    recovered, which takes the longer of the estimated outage and the time to replace the pods.
-    """
+    """Return the estimated seconds for which the fault stays in place, and the seconds that its rollback takes."""
     callers = [application.services[test.service] for test in fault.tests]
     if fault.procedure.is_held:
         steps = fault.procedure.steps
@@ -178,7 +163,6 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
         return rollout_s, rollout_s  # the rollback is a rollout too
     if fault.kind is Scenario.DRAIN:
         return max([MIN_OBSERVATION_S, outage_s, *(service.stop_s + service.start_s for service in hit)]), 0.0
-    # What remains are the failures of nodes. An outage of None does not end by itself, so it is observed to the limit.
     longest_s = MAX_CONTROL_PLANE_OBSERVATION_S if fault.kind is Scenario.CONTROL_PLANE else MAX_NODE_OBSERVATION_S
     replaced_s = application.detection_s + max((service.eviction_s for service in hit), default=0.0) + start_s
     recovery_s = longest_s if None in outages_s else min(longest_s, max(MIN_OBSERVATION_S, outage_s, replaced_s))

@@ -94,11 +94,6 @@ def _find_requests(
 
     If `all_chosen` is true, probe pods also send health checks to each service that has no probe for them in the
     policy.
-
-    Raises:
-        UsageError: There are no probes or too many, or a probe leads to a kind of workload that can't be probed.
-        ProbeError: A probe can't be sent as it is defined.
-        ClusterError: A Service or workload can't be read.
     """
     cluster = settings.open_cluster()
     rows = {row.name: row for row in estimates.matrix.rows}
@@ -163,7 +158,6 @@ def _find_requests(
 
 
 def _health_checks(context: ExperimentContext, name: str, aliases: Collection[str]) -> list[Probe]:
-    """Return the default probes of the service `name`, without those of other Services in front of its workloads."""
     applications = [replace(app, service=name.partition("/")[2]) for app in context.applications]
     probes = routes.default_probes(context.rest, applications, context.internal_routes)
     return list({probe.name: probe for probe in probes if probe.service in aliases}.values())
@@ -188,8 +182,6 @@ def _dns(rows: Mapping[str, Row], snapshot: Snapshot, profile: Profile) -> Obser
 
 
 def _selectors(estimates: Estimates, requests: list[ObservedRequest]) -> Mapping[str, LabelSelector]:
-    """Return the pod selector of each probed Service and of each Service that it needs, by NAMESPACE/NAME."""
-    # A name without a slash, such as that of the DNS row, is not a Service.
     names = {name for request in requests for name in (request.row.name, *request.needs) if "/" in name}
     services = {name: estimates.snapshot.get_object(Service, *name.split("/", 1)) for name in names}
     labels = {name: fixed_selector(service) for name, service in services.items() if service is not None}
@@ -203,7 +195,6 @@ def _applications(row: Row) -> list[Application]:
 
 
 def _needs(rows: Mapping[str, Row], name: str) -> frozenset[str]:
-    """Return the services on which the service `name` depends, directly or indirectly."""
     reached = {name}
     while (
         further := {dependency.service for known in reached & rows.keys() for dependency in rows[known].depends_on}

@@ -30,15 +30,12 @@ from evenkeel.model.simulation.load import Load
 
 @dataclass(frozen=True)
 class Estimates:
-    """The cluster at one moment, its failure matrix, and the application as the planner sees it."""
-
     snapshot: Snapshot
     matrix: Matrix
     application: Application
     loads: Mapping[str, Load]  # by the reference of each workload whose usage is known
 
     def with_degraded(self, reasons: Mapping[str, str]) -> Estimates:
-        """Return the estimates in which the named services are degraded, each for its reason."""
         services = {
             name: dataclasses.replace(service, degraded_reason=reasons.get(name, ""))
             for name, service in self.application.services.items()

@@ -1,8 +1,4 @@
-"""Turns a planned fault into blocks, and finds out whether they would be refused.
-
-A block is one injection with its rollback. An edge is the calls from a caller to one
-dependency.
-"""
+"""Turns a planned fault into blocks, and finds out whether they would be refused."""
 
 from __future__ import annotations
 
@@ -28,7 +24,7 @@ from evenkeel.chaos.prove.plan.model import Application, FaultKind, PlannedFault
 from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits
 from evenkeel.kube.rest import Rest
 
-MAX_PROBED_SERVICES = 30  # each has up to two routes, and a probe pod has at most 64 victims
+MAX_PROBED_SERVICES = 30  # each has up to two routes, and a probe pod sends at most 64 probes
 OBSERVATION_FACTOR = 2.0  # over the estimate, so that a recovery which refutes it is still seen
 CALLER_HEALTHY_WITHIN_S = 60.0  # for a container that has restarted twice
 NO_ENDPOINTS = {"spec": {"selector": {"evenkeel.dev/away": "true"}}}
@@ -36,20 +32,16 @@ NO_ENDPOINTS = {"spec": {"selector": {"evenkeel.dev/away": "true"}}}
 
 
 class Prepared(NamedTuple):
-    """The arguments with which a block is run."""
-
     experiment: Experiment
     settings: Settings
     fault: Fault
 
 
 def experiment_for(kind: FaultKind) -> tuple[Experiment, Fault]:
-    """Return the experiment and the fault of the catalogue that a planned fault of this kind uses."""
     return runner.find_experiment(PROCEDURES[kind].fault, PROCEDURES[kind].variant)
 
 
 def is_namespaced(kind: FaultKind) -> bool:
-    """Return whether a fault of this kind needs no rights beyond the application's namespace."""
     return experiment_for(kind)[1].requirements.namespaced
 
 
@@ -57,7 +49,7 @@ def needs_own_probes(planned: PlannedFault, settings: Settings) -> bool:
     """Return whether the fault's block must probe the application itself, in addition to the plan's clients.
 
     A power cut needs probes that keep running while the API server is down. The user's own checks, such as `--app-url`
-    or a locustfile, also run in the block. Only faults with a column in the failure matrix have own probes.
+    or a locustfile, also run in the block.
     """
     if planned.scenario is None:
         return False
@@ -70,9 +62,6 @@ def prepare(
     application: Application, planned: PlannedFault, settings: Settings, remaining_s: float = inf
 ) -> list[Prepared]:
     """Return the arguments of each block that `planned` needs, the outermost block first.
-
-    A block is one injection with its rollback. In its settings, `app` has the workloads that it watches, `on` has what
-    it hits, and `edges` has the calls from a caller to a dependency that it disturbs.
 
     Most faults need one block. `Stage.GONE` needs one for each victim. `Stage.AWAY_AT_START` needs one for each Service
     that loses its endpoints, around the block that replaces the callers' pods. A fault with a column in the failure
@@ -111,7 +100,6 @@ def prepare(
         experiment = replace(experiment, observe_s=(0, planned.recovery_s), healthy_within_s=healthy_within_s)
         return [Prepared(experiment, replace(settings, app=own, on=NamedWorkloads(own)), fault)]
 
-    # What remains are the faults with a column in the failure matrix.
     hit = [name for victim in planned.victims for name in application.origins(planned, victim)]
     if needs_own_probes(planned, settings):  # the block sends requests itself, besides those of the run's clients
         # The order decides which services are probed if there are too many.
@@ -157,7 +145,6 @@ def possible_aliases(application: Application, test: PlannedTest) -> tuple[Addre
 
 
 def _without_endpoints(application: Application, service: str, settings: Settings) -> Prepared:
-    """Return a block that takes all endpoints from a Service (NAMESPACE/NAME) by patching its selector."""
     cluster = settings.open_cluster()
     fault = Patch(
         NamedObject.find(Rest.for_cluster(cluster), f"service/{service}", ""), NO_ENDPOINTS, cluster.confined_to

@@ -1,7 +1,4 @@
-"""Combines tests into as few faults as possible, such that each result still has one possible cause.
-
-A victim is what a fault hits: a service, a node, a zone, or the calls from one
-service to another."""
+"""Combines tests into as few faults as possible, such that each result still has one possible cause."""
 
 from __future__ import annotations
 
@@ -15,19 +12,17 @@ from evenkeel.base.result.plan import PlannedTest, Stage
 from evenkeel.chaos.prove.plan.model import MAX_VICTIMS, Application, FaultKind, PlannedFault, hits_nodes
 from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits
 
-Options = Mapping[PlannedTest, Sequence[str]]  # for each test, the victims of which any one would test it
-TestsByVictim = Mapping[str, Sequence[PlannedTest]]  # for each victim, the tests that it tests
+Options = Mapping[PlannedTest, Sequence[str]]  # for each test, the victims of which any one would cover it
+TestsByVictim = Mapping[str, Sequence[PlannedTest]]  # for each victim, the tests that it covers
 Rule = Callable[[Sequence[str]], bool]  # whether these victims may share a fault
 
 
 def group(
     application: Application, kind: FaultKind, options: Options, alone: Collection[PlannedTest] = ()
 ) -> list[PlannedFault]:
-    """Return faults of one kind that test every test on one of its `options`.
+    """Return faults of one kind that cover every test on one of its `options`.
 
-    A test's options are the victims of which any one would test it. A fault on nodes
-    or a restart of a prerequisite has one victim. For other kinds, each victim joins the first fault that has room for
-    it and whose victims are independent of it. The tests in `alone` share their fault with no other victim.
+    The tests in `alone` share their fault with no other victim.
     """
     if hits_nodes(kind):
         return _cover(kind, options)
@@ -65,7 +60,7 @@ def _by_victim(options: Options) -> dict[str, list[PlannedTest]]:
 
 
 def _cover(kind: FaultKind, options: Options) -> list[PlannedFault]:
-    """Return few faults on nodes or zones that together test all tests, by a greedy set cover.
+    """Return few faults on nodes or zones that together cover all tests, by a greedy set cover.
 
     A victim that is the only option of some test is chosen first, because it may make other victims unnecessary.
     """
@@ -90,7 +85,6 @@ def _of_services(application: Application, kind: FaultKind, by_target: TestsByVi
     needs = cache(partial(application.needs, with_soft=True))
 
     def hit(victim: str) -> set[str]:
-        """Return the victim and, in `AWAY_AT_START`, the callers whose pods the fault replaces."""
         return {victim, *(test.service for test in by_target[victim] if kind is Stage.AWAY_AT_START)}
 
     def independent(victims: Sequence[str]) -> bool:
@@ -106,12 +100,10 @@ def _of_services(application: Application, kind: FaultKind, by_target: TestsByVi
             hit(other).isdisjoint(needs(name)) for victim, other in permutations(victims, 2) for name in hit(victim)
         )
 
-    # The services with the fewest dependencies come first.
     return sorted(by_target, key=lambda name: (len(needs(name)), name)), independent
 
 
 def _share_journey(application: Application, victims: Sequence[str]) -> bool:
-    """Return whether any journey may need more than one of these services."""
     journeys = application.clients.journeys if application.clients else ()
     return any(sum(application.may_need(entries, [victim]) for victim in victims) > 1 for entries in journeys)
 
@@ -130,6 +122,5 @@ def _of_calls(application: Application, kind: FaultKind, by_target: TestsByVicti
         reachable = {call: application.needs(call.caller, blocked=blocked, with_soft=True) for call in shared}
         return not any(other.caller in reachable[call] for call, other in permutations(shared, 2))
 
-    # The calls to a service that is itself one of the callers come first.
     callers = {call.caller for call in calls.values()}
     return sorted(calls, key=lambda victim: (calls[victim].dependency not in callers, victim)), independent

@@ -1,9 +1,4 @@
-"""What the planner knows about an application, and the plan that it makes.
-
-A victim is what a fault hits: a service, a node, a
-zone, or the calls `caller=dependency`. A `Scenario` is a kind of fault with a column in the failure matrix, and a
-`Stage` is any other kind. A journey is a function of the user that acts as a client.
-"""
+"""What the planner knows about an application, and the plan that it makes."""
 
 from __future__ import annotations
 
@@ -67,7 +62,6 @@ class Service:
     focus: str = ""  # the member that the current fault hits
 
     def about(self, workload: str) -> Service:
-        """Return the service with its focus on `workload`, or without a focus if that is none of its members."""
         if member := self.members.get(workload):
             return replace(self, focus=workload, digest=member.digest, labels=member.labels)
         return replace(self, focus="") if self.focus else self
@@ -84,21 +78,17 @@ class Service:
 
     @property
     def kind(self) -> str:
-        """The kind of the workload in focus, or else of the first; empty if it has none."""
         return self._workloads[0].partition(" ")[0] if self._workloads else ""
 
     @property
     def app(self) -> workloads.Application:
-        """The workload in focus, or else the first, with its Kubernetes Service if it has one."""
         return self._app(self._workloads[0])
 
     @property
     def apps(self) -> list[workloads.Application]:
-        """The workload in focus, or else all that a fault can hit."""
         return [app for app in map(self._app, self._workloads) if app.kind in WORKLOAD_KINDS]
 
     def app_on(self, nodes: Collection[str]) -> workloads.Application:
-        """Return the first member that has a Ready pod on one of `nodes`, or else `app`."""
         hit = (self._app(name) for name, member in self.members.items() if not member.nodes.isdisjoint(nodes))
         return next((app for app in hit if app.kind in WORKLOAD_KINDS), self.app)
 
@@ -110,19 +100,16 @@ class Service:
 
     @property
     def names(self) -> ServiceNames:
-        """The names by which a policy can refer to the service."""
         services = sorted(self.aliases) if self.row.probed_as else []
         return ServiceNames(services, [reference.partition(" ")[2] for reference in self.row.workloads], self.system)
 
     @property
     def is_isolated(self) -> bool:
-        """Whether it is down only because NetworkPolicies admit none of its clients."""
         is_blocked = self.row.down_cause is not None and self.row.down_cause.code is CauseCode.BLOCKED_BY_NETWORK_POLICY
         return is_blocked and self.kind in WORKLOAD_KINDS
 
     @property
     def unsupported_reason(self) -> str:
-        """Why no fault can test the service; empty if one can."""
         row = self.row
         if row.down_reason:
             return f"it is down already ({row.down_reason}); repair it first"
@@ -152,24 +139,19 @@ class ServiceCall:
 
     @property
     def ends(self) -> tuple[str, str]:
-        """The caller and the dependency."""
         return self.caller, self.dependency
 
     @property
     def service(self) -> str:
-        """The NAMESPACE/NAME of the Service that is called; empty if the call goes elsewhere."""
         kind, _, name = self.reference.partition(" ")
         return name if kind == "Service" else ""
 
     def test(self, stage: Stage) -> PlannedTest:
-        """Return the test for one stage of the dependency."""
         return PlannedTest(self.caller, dependency=self.dependency, stage=stage)
 
 
 @dataclass(frozen=True, kw_only=True)
 class Clients:
-    """What the clients can measure, by the names of services."""
-
     measured: frozenset[str] = frozenset()  # the services to which some request succeeds
     serving: frozenset[str] = frozenset()  # those to which a real request succeeds, which may reach dependencies
     has_own: bool = False  # the user has a journey or another client, which may reach any service
@@ -198,16 +180,9 @@ class Application:
 
     @property
     def namespaces(self) -> set[str]:
-        """The namespaces of the services."""
         return {name.partition("/")[0] for name in self.services}
 
     def tests(self) -> list[PlannedTest]:
-        """Return every test that a plan could contain, without duplicates.
-
-        Each call is tested with each fault on a dependency. Each service is tested with the loss of a pod, a rollout,
-        and each cell of its row in the failure matrix that has a fault. Crashes, killed processes and DNS failures are
-        tested only if the application has all services of its namespaces (`is_whole`).
-        """
         rows = [service.row for service in self.services.values()]
         own = [PlannedTest(row.name, scenario) for row in rows for scenario in (Scenario.POD, Scenario.ROLLOUT)]
         cells = [PlannedTest(row.name, cell.scenario) for row in rows for cell in row.cells if cell.fault]
@@ -248,24 +223,19 @@ class Application:
         return Stage.RESTARTED if call.dependency in self.prerequisites else Stage.GONE
 
     def is_unmeasured(self, service: str) -> bool:
-        """Return whether a service is known to have no working requests of its own."""
         return self.clients is not None and service not in self.clients.measured
 
     def has_call(self, test: PlannedTest) -> bool:
-        """Return whether the call that `test` names is known."""
         return any(call.ends == (test.service, test.dependency) for call in self.calls)
 
     def call(self, test: PlannedTest) -> ServiceCall:
-        """Return the call that `test` names. Raises `KeyError` if there is none."""
         return {call.ends: call for call in self.calls}[test.service, test.dependency]
 
     def cell(self, test: PlannedTest) -> Cell | None:
-        """Return the cell that `test` names, if the failure matrix has it."""
         cells = self.services[test.service].row.cells if test.service in self.services else ()
         return next((cell for cell in cells if cell.scenario is test.scenario), None)
 
     def limit_s(self, service: str, kind: FaultKind) -> float | None:
-        """Return the longest outage that the policy allows a service in a fault of this kind, if it has a limit."""
         cell = self.cell(PlannedTest(service, kind)) if isinstance(kind, Scenario) else None
         return None if cell is None else cell.allowed_s
 
@@ -286,7 +256,6 @@ class Application:
         return reached
 
     def callers_of(self, service: str) -> set[str]:
-        """Return the service and all that call it, directly or not."""
         reached = {service}
         while further := {call.caller for call in self.calls if call.dependency in reached} - reached:
             reached |= further
@@ -317,10 +286,7 @@ class Application:
         return sorted(own, key=lambda name: (-len(self.needs(name, with_soft=True)), name))
 
     def is_root(self, service: str, failing: Collection[str]) -> bool:
-        """Return whether no dependency of `service` is `failing`, so that it may be the root cause of its failure.
-
-        A dependency that also calls `service`, directly or indirectly, does not count.
-        """
+        """Return whether no dependency of `service` is `failing`, so that it may be the root cause of its failure."""
         return (self.needs(service, with_soft=True) - self.callers_of(service)).isdisjoint(failing)
 
     def may_evict_early(self, fault: PlannedFault) -> bool:
@@ -337,11 +303,7 @@ class Application:
         return (set(filter(None, fault.victims)) or set(self.control_planes)) if fault.hits_nodes else set()
 
     def origins(self, fault: PlannedFault, victim: str) -> list[str]:
-        """Return the services that one victim of a fault disturbs directly.
-
-        For a call, that is the caller. For a prerequisite, it is all of its callers. For a node or zone, it is the
-        testable services that have a Ready pod there.
-        """
+        """Return the services that one victim of a fault disturbs directly."""
         if fault.kind is Stage.RESTARTED:
             return sorted({call.caller for call in self.calls if call.dependency in self.prerequisites[victim].aliases})
         if not fault.hits_nodes:
@@ -351,10 +313,7 @@ class Application:
         return [name for name, service in testable.items() if not nodes.isdisjoint(service.nodes)]
 
     def affected(self, fault: PlannedFault, victim: str | None = None) -> set[str]:
-        """Return the services that a fault, or one of its victims, may disturb as far as the calls are known.
-
-        These are the services that it hits directly, those that share a workload with them, and all of their callers.
-        """
+        """Return the services that a fault, or one of its victims, may disturb as far as the calls are known."""
         victims = fault.victims if victim is None else [victim]
         origins = {origin for hit_victim in victims for origin in self.origins(fault, hit_victim)}
         hit = {workload for origin in origins for workload in self.services[origin].row.workloads}
@@ -366,7 +325,6 @@ class Application:
         return frozenset(victim for victim in fault.victims if not service or service in self.affected(fault, victim))
 
     def called_services(self, fault: PlannedFault) -> list[str]:
-        """Return the NAMESPACE/NAME of the Services through which the fault's tests call their dependencies."""
         return sorted({self.call(test).service for test in fault.tests})
 
 
@@ -383,18 +341,16 @@ class Aim(NamedTuple):
 
     @classmethod
     def of(cls, test: PlannedTest, victim: str) -> Aim:
-        """Return what a fault on `victim` hits in order to test `test`."""
         caller = test.service if test.kind is Stage.AWAY_AT_START else ""  # its victim is the dependency
         return cls(test.kind, victim, test.workload or caller)
 
 
 def hits_nodes(kind: FaultKind) -> bool:
-    """Return whether a fault of this kind disrupts nodes, and not only pods or their calls."""
     return isinstance(kind, Scenario) and not kind.traits.hits_one_workload
 
 
 def own_victim(test: PlannedTest) -> str:
-    """Return the victim that tests a test: `caller=dependency` or a service. The test must not be about nodes."""
+    """Return `caller=dependency` or a service. The test must not be about nodes."""
     if PROCEDURES[test.kind].hits is Hits.CALL:
         return f"{test.service}={test.dependency}"
     return test.dependency or test.service
@@ -402,7 +358,7 @@ def own_victim(test: PlannedTest) -> str:
 
 @dataclass(frozen=True)
 class PlannedFault:
-    """One fault with its victims, as in `Aim`, and the tests that it tests."""
+    """One fault with its victims, as in `Aim`, and the tests that it covers."""
 
     kind: FaultKind
     victims: tuple[str, ...]
@@ -417,12 +373,10 @@ class PlannedFault:
 
     @property
     def procedure(self) -> Procedure:
-        """The steps and invariants of this kind of fault."""
         return PROCEDURES[self.kind]
 
     @property
     def aims(self) -> list[Aim]:
-        """All that the fault hits."""
         return list(dict.fromkeys(Aim.of(test, self.victim_of(test)) for test in self.tests))
 
     @property
@@ -432,32 +386,24 @@ class PlannedFault:
 
     @property
     def scenario(self) -> Scenario | None:
-        """Its column in the failure matrix; None for a stage."""
         return self.kind if isinstance(self.kind, Scenario) else None
 
     @property
     def hits_nodes(self) -> bool:
-        """Whether it disrupts nodes."""
         return hits_nodes(self.kind)
 
     @property
     def cuts_power(self) -> bool:
-        """Whether nodes fail in it without a warning."""
         return self.hits_nodes and self.kind is not Scenario.DRAIN
 
     def victim_of(self, test: PlannedTest) -> str:
-        """Return the victim that tests a test."""
         return self.victims[0] if self.hits_nodes else own_victim(test)
 
     def tests_of(self, victim: str) -> tuple[PlannedTest, ...]:
-        """Return the tests that one of the victims tests."""
         return tuple(test for test in self.tests if self.victim_of(test) == victim)
 
     def test_for(self, victim: str, service: str) -> PlannedTest:
-        """Return the test whose fault would repeat what `victim` did to `service`.
-
-        Among the tests of the victim, one that is about `service` is preferred.
-        """
+        """Return the test whose fault would repeat what `victim` did to `service`."""
         if self.hits_nodes:
             return PlannedTest(service, self.scenario)
         return min(self.tests_of(victim), key=lambda test: test.service != service)
@@ -465,12 +411,11 @@ class PlannedFault:
 
 @dataclass(frozen=True)
 class Plan:
-    """The faults in the order in which they run, and the tests that none of them tests."""
+    """The faults in the order in which they run, and the tests that none of them covers."""
 
     faults: Sequence[PlannedFault]
     untested: Sequence[Untested]
 
     @property
     def seconds(self) -> float:
-        """The estimated duration of all faults."""
         return sum(fault.seconds for fault in self.faults)

@@ -18,15 +18,12 @@ class Watch(NamedTuple):
 
 
 class End(NamedTuple):
-    """End the run. It ends early if there is a `reason`."""
-
     reason: str = ""
 
 
 def next_step(
     plan: Plan, results: Sequence[Result], unhealthy: Sequence[str], *, has_watched: bool
 ) -> PlannedFault | Watch | End:
-    """Return the next step, given the `results` of all faults and what is still `unhealthy` after the latest."""
     if unhealthy and results[-1].starvation:
         return End(OVERLOADED)
     if unhealthy:

@@ -22,8 +22,6 @@ _Options = dict[tuple[FaultKind, str], dict[PlannedTest, list[str]]]  # by the k
 
 @dataclass(frozen=True, kw_only=True)
 class Constraints:
-    """What limits a plan, beyond the application itself."""
-
     seconds: float = inf
     is_default_time: bool = False  # the user has not set `seconds`, and so has not agreed to leave anything out
     refused: Mapping[Aim, tuple[Omission, str]] = field(default_factory=dict)
@@ -37,14 +35,9 @@ class Constraints:
 
 
 def make_plan(application: Application, tests: Iterable[PlannedTest], constraints: Constraints) -> Plan:
-    """Return the plan for `tests`. Each is either tested by exactly one fault, or listed as untested.
+    """Return a plan in which each of `tests` is either covered by exactly one fault, or listed as untested.
 
-    A test is one thing to test: a scenario for one service or for one of its dependencies. Faults that repeat an
-    earlier one come first, then the most urgent, and then those that take the least time per test. In that order,
-    each fault is planned if it fits into the remaining time.
-
-    Two sorts of faults are always planned, and use none of that time: the first fault of each kind in
-    `constraints.due`, and every repetition of a kind in `constraints.required`.
+    Repetitions come first, then the most urgent faults, and then those that take the least time per test.
     """
     options, untested = _options(application, tests, constraints)
     faults = [
@@ -82,7 +75,6 @@ def _without_time(application: Application, test: PlannedTest, constraints: Cons
 
 
 def _may_stay_untested(application: Application, test: PlannedTest) -> bool:
-    """Return whether the policy accepts that the test's service, or the one that its fault hits, is not tested."""
     accepted = application.clients.accepted if application.clients else ()
     return test.service in accepted or (test.kind is Stage.GONE and test.dependency in accepted)
 
@@ -90,11 +82,7 @@ def _may_stay_untested(application: Application, test: PlannedTest) -> bool:
 def _options(
     application: Application, tests: Iterable[PlannedTest], constraints: Constraints
 ) -> tuple[_Options, list[Untested]]:
-    """Return the permitted victims of each test, grouped by what may share a fault, and those that have none.
-
-    A test stays untested if no fault can test it, the cluster does not
-    offer the fault, no client would measure it, or the fault was refused on every one of its victims.
-    """
+    """Return the permitted victims of each test, grouped by what may share a fault, and those that have none."""
     options: _Options = defaultdict(dict)
     untested = []
     refused = constraints.refused
@@ -127,10 +115,7 @@ def _options(
 
 
 def _awaits_repair(application: Application, name: str) -> bool:
-    """Return whether a service is down or degraded, and belongs to the application.
-
-    A workload that has neither a Service nor a known call is not considered a part of the application.
-    """
+    """A workload that has neither a Service nor a known call is not considered a part of the application."""
     service = application.services.get(name)
     if service is None or not (service.row.down_reason or service.degraded_reason):
         return False

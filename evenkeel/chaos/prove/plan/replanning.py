@@ -1,8 +1,4 @@
-"""Keeps the plan in step with the cluster: estimates again after each fault, and avoids what would be refused.
-
-An `Aim` is one victim of a fault together with the kind of the fault. A dry run
-makes a fault's safety checks without injecting it.
-"""
+"""Keeps the plan in step with the cluster: estimates again after each fault, and avoids what would be refused."""
 
 from __future__ import annotations
 
@@ -50,7 +46,6 @@ class Replanner:
 
     @property
     def remaining_s(self) -> float:
-        """The seconds until the deadline."""
         return self._deadline - clock.now()
 
     def plan(
@@ -130,11 +125,7 @@ class Replanner:
         return self._dry_runs[aims]
 
     def _avoid(self, application: Application, fault: PlannedFault) -> None:
-        """Keep a refused fault out of later plans.
-
-        Each of its aims gets a dry run of its own, and is excluded if that is refused. If every one is accepted alone,
-        the tests get separate faults instead.
-        """
+        """Keep a refused fault out of later plans."""
         are_all_accepted_alone = True
         for aim in fault.aims:
             tests = tuple(test for test in fault.tests_of(aim.victim) if Aim.of(test, aim.victim) == aim)
@@ -149,11 +140,9 @@ class Replanner:
             self.separate(fault.tests)
 
     def separate(self, tests: Iterable[PlannedTest]) -> None:
-        """Give each of `tests` a fault of its own from now on."""
         self._alone.update(tests)
 
     def credit(self, fault: PlannedFault, seconds: float) -> None:
-        """Note that a required fault has run, and move the deadline by its `seconds`."""
         self._due.discard(fault.kind)
         self._deadline += seconds
 

@@ -57,12 +57,10 @@ class Procedure:
 
     @property
     def is_held(self) -> bool:
-        """Whether it is a filter that stays for a set time. Any other fault stays until the recovery."""
         return ScenarioStep.HOLD in self.steps
 
     @property
     def has_burst(self) -> bool:
-        """Whether the calls of journeys overlap in it."""
         return ScenarioStep.BURST in self.steps or ScenarioStep.INJECT_IN_BURST in self.steps
 
 

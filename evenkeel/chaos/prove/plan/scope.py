@@ -38,12 +38,10 @@ class Scope:
 
     @property
     def name(self) -> str:
-        """The service or the namespaces."""
         return self.service or ", ".join(self.namespaces)
 
     @property
     def home_namespaces(self) -> Sequence[str]:
-        """The namespaces, or that of the service."""
         return self.namespaces or [self.service.partition("/")[0]]
 
     @property
@@ -54,11 +52,9 @@ class Scope:
 
     @property
     def stays_inside(self) -> bool:
-        """Whether its scenarios need no access beyond the namespace."""
         return bool(self.columns) and NAMESPACED_COLUMNS.issuperset(self.columns)
 
     def rows(self, estimates: Matrix) -> list[Row]:
-        """Return the rows under test. Raises `UsageError` if there is none."""
         rows = {row.name: row for row in estimates.rows if not row.shared}
         if self.service and self.service not in rows:
             choices = ", ".join(rows) or f"none ({estimates.reason})"
@@ -68,11 +64,9 @@ class Scope:
         return [rows[self.service]] if self.service else list(rows.values())
 
     def tests(self, application: Application) -> list[PlannedTest]:
-        """Return the tests of the selected scenarios."""
         return list(filter(self.selects, application.tests()))
 
     def selects(self, test: PlannedTest) -> bool:
-        """Return whether the test belongs to a selected scenario."""
         names = {*self.columns, *(scenario.label for scenario in Scenario if scenario.value in self.columns)}
         return not names or test.column in names
 

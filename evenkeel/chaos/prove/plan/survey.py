@@ -39,9 +39,8 @@ MAX_STARTUP_S = 120.0  # a pod that was unready for a moment seems to have taken
 def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], *namespaces: str) -> Application:
     """Return the services and nodes of the application. The calls between services are found by `find_calls`.
 
-    The services are the `rows` of the failure matrix, and the DaemonSets of `namespaces` that have no row. A backend is
-    the set of pods behind one service. Prerequisites, such as an operator that was installed for the application, are
-    listed apart, and their nodes are left out.
+    Prerequisites, such as an operator that was installed for the application, are listed apart, and their nodes are
+    left out.
     """
     cluster = build_model(snapshot, profile).cluster
     tested = [backend for backend in cluster.backends if not backend.is_prerequisite]
@@ -72,7 +71,6 @@ def survey(snapshot: Snapshot, profile: Profile, rows: Sequence[Row], *namespace
 
 
 def _daemon_rows(backends: Iterable[Backend], namespaces: Iterable[str], taken: Collection[str]) -> Iterator[Row]:
-    """Yield a row without cells for each DaemonSet that no Service selects, because the matrix has none."""
     prefixes = tuple(f"{DAEMON_SET} {name}/" for name in namespaces)
     for backend in (
         candidate
@@ -88,7 +86,6 @@ def _names(backend: Backend) -> list[str]:
 
 
 def _service(row: Row, backend: Backend) -> Service:
-    """Return the planner's view of one service, from its row of the failure matrix and its Ready pods."""
     ready = [pod for pod in backend.pods if pod.ready and pod.owner.kind not in (*BATCH_KINDS, POD)]
     tolerations = [pod.info.spec.tolerations for pod in ready]
     containers = [container for pod in ready for container in pod.info.spec.containers or ()]
@@ -133,7 +130,6 @@ def _service(row: Row, backend: Backend) -> Service:
 
 
 def _members(backend: Backend) -> dict[str, Member]:
-    """Return the workloads that have or should have pods. The first is the largest that a fault can hit."""
     running = [workload for workload in backend.workloads if workload.pods or workload.effective_replicas]
     running.sort(key=lambda workload: (workload.kind not in WORKLOAD_KINDS, -workload.effective_replicas))
     return {
@@ -168,7 +164,6 @@ def find_calls(
     all sources, including observation. `measured` has the edges whose strength (hard or soft) a fault has shown, and
     whose caller has not changed since.
     """
-    # The name of the service to which each object reference, such as `Deployment shop/web`, belongs.
     names = {f"Service {alias}": name for name, service in services.items() for alias in service.aliases}
     names |= {workload: name for name, service in services.items() for workload in service.row.workloads}
     # Each `key` below is a pair (caller, dependency). If a call is written as both soft and hard, hard wins.
@@ -185,7 +180,6 @@ def find_calls(
     routes = {(names.get(edge.target), names.get(edge.source)) for edge in written if edge.external_only}
 
     def is_expected(caller: str, dependency: str) -> bool:
-        """Return whether the caller's need for the dependency is declared, or may be declared in an unread source."""
         if (caller, dependency) in routes or dependency == KUBERNETES_API:
             return True
         if edge := as_written.get((caller, dependency)):
@@ -209,9 +203,8 @@ def find_calls(
 def _by_call(names: Mapping[str, str], edges: Iterable[Edge]) -> Iterator[tuple[tuple[str, str], Edge]]:
     """Yield each edge that is a call by one of the services, with the names of its caller and its dependency.
 
-    `names` maps object references, such as `Deployment shop/web`, to the names of services. The edge must lead to
-    another service, to any Service, or to an address, which has no kind. An `external_only` edge leads from a backend
-    to the proxy in front of it, and is no call.
+    The edge must lead to another service, to any Service, or to an address, which has no kind. An `external_only` edge
+    leads from a backend to the proxy in front of it, and is no call.
     """
     for edge in edges:
         kind, _, probe_name = edge.target.rpartition(" ")

@@ -1,8 +1,4 @@
-"""Decides which tests are tested first, from their estimates and the results of earlier runs.
-
-Some other
-faults on that dependency (stages) can be judged only after it.
-"""
+"""Decides which tests run first, from their estimates and the results of earlier runs."""
 
 from __future__ import annotations
 
@@ -21,7 +17,7 @@ ORDER: list[FaultKind] = [kind for kind in PROCEDURES if not hits_nodes(kind) an
 
 
 class Urgency(IntEnum):
-    """The reasons to test a test, the most urgent first."""
+    """The reasons to run a test, the most urgent first."""
 
     UNKNOWN = auto()  # only a fault can tell
     ESTIMATED = auto()
@@ -55,7 +51,6 @@ def urgency(
 def _own_urgency(
     application: Application, test: PlannedTest, results: Mapping[PlannedTest, Tested]
 ) -> tuple[Urgency, str, int]:
-    """Return the test's tier, the timestamp of its earlier result if any, and the position of its kind in a plan."""
     order = ORDER.index(test.kind) if test.kind in ORDER else len(ORDER)
     if result := results.get(test):
         return Urgency.FAILED_BEFORE if result.verdict is Verdict.FAIL else Urgency.TESTED_BEFORE, result.at, order

@@ -1,4 +1,4 @@
-"""Finds the victims on which a fault tests a test the way that its estimate assumes."""
+"""Finds the victims on which a fault runs a test the way that its estimate assumes."""
 
 from __future__ import annotations
 
@@ -12,18 +12,11 @@ from evenkeel.chaos.prove.plan.model import Application, Service, hits_nodes, ow
 
 
 class UnsupportedError(Exception):
-    """No fault can test the test. The message says why."""
+    """No fault can run the test. The message says why."""
 
 
 def victims_for(application: Application, test: PlannedTest) -> list[str]:
-    """Return the victims on which a fault would test `test`. A fault on any one of them is enough.
-
-    For a fault on nodes, the victims are names of nodes or
-    zones. Any other fault has one victim: the name of a service, or `caller=dependency`.
-
-    Raises:
-        UnsupportedError: There is none.
-    """
+    """Return the victims of which any one would cover `test`. Raises `UnsupportedError` if there is none."""
     service = application.services.get(test.service)
     is_current = test in application.by_workload(replace(test, workload=""))
     if service is None or not is_current or (test.dependency and not application.has_call(test)):
@@ -48,7 +41,6 @@ def victims_for(application: Application, test: PlannedTest) -> list[str]:
 
 
 def _require_restartable(prerequisite: Service | None) -> None:
-    """Raise `UnsupportedError` unless the prerequisite's container can be restarted without losing its files."""
     if prerequisite is None:
         raise UnsupportedError("the prerequisite has been replaced during the run")
     if prerequisite.unsupported_reason:
@@ -58,7 +50,6 @@ def _require_restartable(prerequisite: Service | None) -> None:
 
 
 def _require_own(application: Application, test: PlannedTest) -> None:
-    """Raise `UnsupportedError` unless the test's dependency is a service under test that can be taken away."""
     if test.dependency in application.prerequisites:
         raise UnsupportedError("a prerequisite is only made silent and slow, and restarted")
     dependency = application.services.get(test.dependency)
@@ -74,9 +65,8 @@ def _require_own(application: Application, test: PlannedTest) -> None:
 def _nodes_or_zones(application: Application, hosts: frozenset[str], cell: Cell) -> list[str]:
     """Return the nodes or zones whose failure tests a cell. `hosts` are the nodes that run the service's pods.
 
-    The cell is the estimated outage of one service in one scenario. The estimate's worst cases are preferred, and among
-    them those that run a pod of the service. An empty name stands for the control-plane node of etcd's leader. Raises
-    `UnsupportedError` if nothing fits.
+    The estimate's worst cases are preferred, and among them those that run a pod of the service. An empty name stands
+    for the control-plane node of etcd's leader. Raises `UnsupportedError` if nothing fits.
     """
     if cell.scenario is Scenario.ZONE:
         kind = "Zone"

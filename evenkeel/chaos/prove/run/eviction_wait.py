@@ -50,7 +50,6 @@ class EvictionWait:
             # Steady time counts only once the nodes are tainted, and starts again after any failure. `inf` means "not
             # yet".
             self._steady_since = min(self._steady_since, now) if self._tainted < inf and self.is_steady() else inf
-            # If `skipped_s` is set, an earlier poll has begun the eviction and did not finish it.
             if self._steady_since + STEADY_BEFORE_EVICTION_S <= now or self.run.times.skipped_s:
                 self._evict(now)
 
@@ -62,7 +61,6 @@ class EvictionWait:
         )
 
     def _evict(self, now: float) -> None:
-        """Delete the pods that wait for their eviction from the failed nodes, and record the time that this saves."""
         rest, times = self.run.context.rest, self.run.times
         selectors = ({"fieldSelector": f"spec.nodeName={node}"} for node in self.run.victim.nodes)
         pods = _evictable(pod for selector in selectors for pod in rest.items("/api/v1/pods", Pod, selector))

@@ -76,8 +76,6 @@ class UnmeasuredError(Exception):
 
 @dataclass
 class _Performance:
-    """The state of a scenario while its steps are carried out. Times are on the monotonic clock."""
-
     application: Application
     fault: PlannedFault
     blocks: Sequence[Block]  # the outermost first
@@ -90,7 +88,6 @@ class _Performance:
 
     @property
     def block(self) -> Block:
-        """The innermost block."""
         return self.blocks[-1]
 
     def steps_of(self, block: Block) -> Block | MeasuredBlock:
@@ -100,8 +97,6 @@ class _Performance:
 
 @dataclass
 class Executor:
-    """Runs faults while the clients of `traffic` send requests. Errors are recorded in the histories of the blocks."""
-
     traffic: PlanTraffic
     repairer: Repairer
     output: OutputReader | None = None
@@ -118,16 +113,11 @@ class Executor:
     ) -> tuple[list[Block | MeasuredBlock], Trial | None]:
         """Wait for a steady baseline, inject the fault, roll it back, watch the recovery, and repair any damage.
 
-        Return the fault's closed blocks, the outermost first, and its trial. A block is one injection with its
-        rollback, and some faults nest several. The trial is all that the clients and the pods showed around the fault.
-        It is None if the fault did not run to its end.
+        Return the fault's closed blocks, the outermost first, and its trial, which is None if the fault did not run to
+        its end. `long_baseline` first measures how often requests fail without a fault. `watch_s` prolongs the watch
+        after the recovery.
 
-        `remaining_s` is the time that the run has left. `long_baseline` first measures how often requests fail without
-        a fault. `watch_s` prolongs the watch after the recovery.
-
-        Raises:
-            ClusterError: The cluster can't be read, or the clients can't be started.
-            UnmeasuredError: Nothing would measure some of its tests.
+        Raises `UnmeasuredError` if nothing would measure some of its tests, and `ClusterError`.
         """
         traffic = self.traffic
         asked = clock.now()
@@ -210,12 +200,10 @@ class Executor:
         """
         steady = {requests.name for requests in trial.requests}
         requests = [requests for requests in self.traffic.requests() if requests.name in steady]
-        # Build a trial that covers only the time since the real one ended, and judge its control group.
         since = replace(trial, injected=trial.ended, ended=clock.now(), requests=requests, pods=self.traffic.pods())
         return [failed.name for failed in control_group.failed_members(since, application)]
 
     def _require_no_throttling(self, application: Application, fault: PlannedFault) -> None:
-        """Raise `UnmeasuredError` if a rate limit holds back a client that reaches one of the fault's services."""
         for requests in (requests for requests in self.traffic.requests() if requests.is_throttled):
             reached = [test for test in fault.tests if _may_reach(application, requests, test.service)]
             if reached:
@@ -239,11 +227,7 @@ class Executor:
     def _require_clients(
         self, application: Application, clients: Clients, fault: PlannedFault, steady: set[str]
     ) -> None:
-        """Raise `UnmeasuredError` if the clients named in `steady` can't measure some of the fault's tests.
-
-        `clients` says what could be measured at the start of the run. It is first narrowed to the clients that work
-        now.
-        """
+        """Raise `UnmeasuredError` if the clients named in `steady` can't measure some of the fault's tests."""
         working = [requests for requests in self.traffic.requests() if requests.name in steady]
         names = {requests.service for requests in working}
         has_own = any(requests.is_users for requests in working)
@@ -258,9 +242,8 @@ class Executor:
     def _baseline(self, application: Application, *, long: bool) -> set[str]:
         """Wait for an undisturbed application, and return the names of the clients whose calls succeed.
 
-        Services that still fail are marked as broken. With `long`, the calls are watched for another `LONG_BASELINE_S`,
-        to learn how often they fail without a fault. Old calls and old work of the journeys are then dropped, so that
-        the next fault is not judged by them.
+        With `long`, this also learns how often calls fail without a fault. Old calls and old work of the journeys are
+        dropped, so that the next fault is not judged by them.
         """
         traffic = self.traffic
         traffic.wait_until_steady({"", *application.services} - self.repairer.broken, BASELINE_TIMEOUT_S)
@@ -280,7 +263,6 @@ class Executor:
     def _perform(
         self, application: Application, fault: PlannedFault, settings: Settings, remaining_s: float
     ) -> _Performance:
-        """Take the steps of the fault's scenario, and roll it back."""
         outermost, *inner = experiments.prepare(application, fault, settings, remaining_s)
         blocks = [self._block(outermost, partial(self._limited_calls, application, fault))]
         blocks += [self._block(prepared, None) for prepared in inner]
@@ -294,7 +276,7 @@ class Executor:
             for step in fault.procedure.steps:
                 self._take(step, performance)
             performance.held = clock.now()
-            # The fault is a packet filter. Before the rollback removes it, read for which targets it has hit no packet.
+            # The fault is a packet filter. Before the rollback removes it, read for which victims it has hit no packet.
             if fault.procedure.is_held:
                 performance.unused = _unused(performance.block, fault, self.traffic.pods())
             if measured and not inner:
@@ -302,7 +284,6 @@ class Executor:
         return performance
 
     def _take(self, step: ScenarioStep, performance: _Performance) -> None:
-        """Carry out one step of the scenario. `ScenarioStep` describes each of them."""
         application, fault, block = performance.application, performance.fault, performance.block
         match step:
             case ScenarioStep.DOUBLE_REQUESTS:
@@ -333,7 +314,6 @@ class Executor:
                 assert_never(step)
 
     def _inject(self, performance: _Performance, before_last: Callable[[], None]) -> None:
-        """Open and start each block, the outermost first. `before_last` is called just before the innermost starts."""
         for block in performance.blocks:
             stack, steps = performance.stack, performance.steps_of(block)
             stack.enter_context(block.guarded())
@@ -351,7 +331,6 @@ class Executor:
         performance.in_place = performance.blocks[0].run.times.injection_finished
 
     def _burst(self, performance: _Performance) -> None:
-        """Start overlapping calls in each journey that may need a service which the fault affects."""
         application = performance.application
         affected = application.affected(performance.fault)
         performance.bursts = self.traffic.start_bursts(lambda entries: application.may_need(entries, affected))
@@ -359,11 +338,6 @@ class Executor:
             performance.stack.callback(burst.stop)
 
     def _await_recovery(self, performance: _Performance) -> None:
-        """Wait for the pods to recover, and record it if a rollout or a restarted prerequisite does not finish.
-
-        After the failure of a node in a cluster that the run has created, the node's pods may be evicted early to save
-        time.
-        """
         fault, block = performance.fault, performance.block
         if fault.kind is Stage.AWAY_AT_START and not starts.await_new_pods(block.run):
             return
@@ -381,7 +355,6 @@ class Executor:
             block.run.cut_short = True
 
     def _await_responses(self, performance: _Performance) -> None:
-        """Wait for about `RESPOND_WITHIN_S` at most, until requests to the affected services succeed again."""
         since = clock.now()
         awaited = self._expected_to_recover(performance.application, performance.fault)
         for _ in attempts(RESPOND_WITHIN_S + PAUSE_POLL_S, PAUSE_POLL_S):
@@ -390,7 +363,6 @@ class Executor:
                 return
 
     def _eviction_wait(self, block: Block | MeasuredBlock) -> EvictionWait:
-        """Return an `EvictionWait` that waits until all clients which were steady at the injection are steady again."""
         injected = block.run.times.injected
         before = {requests.name for requests in self.traffic.requests() if requests.until(injected).is_steady}
 
@@ -401,7 +373,6 @@ class Executor:
         return EvictionWait(block.run, is_steady)
 
     def _wait_until_unreachable(self, block: Block, application: Application, services: Sequence[str]) -> None:
-        """Wait until no proxy or resolver can lead a starting pod to these Services."""
         for _ in attempts(durations.withdrawal_s(application, services), POLL_S):
             block.run.monitor.check()
             if all(map(self.traffic.is_unreachable, services)):
@@ -421,11 +392,7 @@ class Executor:
                 return
 
     def _expected_to_recover(self, application: Application, fault: PlannedFault) -> set[str]:
-        """Return the affected services that are not known to stay broken.
-
-        The empty name stands for the clients without a service, such as journeys. It is left out if a caller is known
-        to stay broken, because a journey may need that caller.
-        """
+        """Return the affected services that are not known to stay broken."""
         stuck = {
             name for caller in durations.broken_callers(application, fault) for name in application.callers_of(caller)
         }
@@ -444,7 +411,6 @@ class Executor:
         return Block(block_run, [stop_conditions.on_watchdog(block_run), *on_outage])
 
     def _limited_calls(self, application: Application, fault: PlannedFault) -> Iterator[LimitedCalls]:
-        """Yield the calls of the journeys and the stateless probes that the fault may affect, with their limits."""
         if fault.scenario is None:  # its outages have no limit
             return
         affected = set(application.services) if fault.hits_nodes else application.affected(fault)
@@ -459,10 +425,7 @@ class Executor:
                 yield LimitedCalls(requests.name, calls, cell_limit_s, aliases, requests.probe.interval_s)
 
     def _outage_over(self, times: FaultTimes, limit_s: float) -> str:
-        """Describe a reason to stop the fault: an outage longer than `limit_s`, or a journey that is not measured.
-
-        Return an empty string if there is no such reason.
-        """
+        """Describe a reason to stop the fault: an outage longer than `limit_s`, or a journey that is not measured."""
         for requests in self.traffic.requests():
             if requests.journey and requests.history.problem:
                 return f"{requests.name} is no longer measured: {requests.history.problem}"
@@ -476,9 +439,8 @@ class Executor:
     ) -> None:
         """Watch for `watch_s` seconds after the cluster became healthy, and then until requests succeed or time out.
 
-        `injected` and `healthy` are monotonic times. The waits end once the clients of the services that should recover
-        are steady, or have clearly kept failing. A failing service with a new or restarted pod gets extra time to
-        start.
+        The waits end once the clients of the services that should recover are steady, or have clearly kept failing. A
+        failing service with a new or restarted pod gets extra time to start.
         """
         progress.report("watching for late damage")
         clock.sleep(max(0.0, healthy + watch_s - clock.now()))
@@ -497,7 +459,6 @@ class Executor:
 
 @contextmanager
 def _taking_readings(block: Block) -> Iterator[None]:
-    """Read the objectives and the machine's CPU usage around a block that has no probes of its own."""
     run = block.run
     with block.step():
         objectives = own_traffic.await_objectives(run)
@@ -528,7 +489,6 @@ def _has_ended_early(block: Block | MeasuredBlock) -> bool:
 
 
 def _hold(block: Block, until: float) -> None:
-    """Wait until the monotonic time `until`, and check the block's stop conditions meanwhile."""
     for _ in attempts(until - clock.now(), POLL_S):
         block.run.monitor.check()
 

@@ -52,11 +52,7 @@ def degradation(replicas: int, pods: Sequence[Pod], now: float) -> str:
 
 
 def _stuck_state(pod: Pod, now: float) -> str:
-    """Describe how a pod is stuck, such as "keeps restarting", or return an empty string if it is not.
-
-    A pod that is Ready or still starting is not stuck, unless one of its containers is in a crash loop or waits for an
-    abnormal reason. A pod that can't be scheduled is stuck at once. `now` is a Unix time.
-    """
+    """Describe how a pod is stuck, such as "keeps restarting", or return an empty string if it is not."""
     for container in (*(pod.status.init_container_statuses or ()), *(pod.status.container_statuses or ())):
         if container.state.waiting and container.state.waiting.reason not in STARTING_REASONS:
             return f"is in {container.state.waiting.reason}"
@@ -76,7 +72,6 @@ def _stuck_state(pod: Pod, now: float) -> str:
 def problems(
     settings: Settings, applications: Sequence[Application], timeout_s: float, *, only_pods: bool
 ) -> list[str]:
-    """Return what is still unhealthy after up to `timeout_s` seconds. Raises `ClusterError`."""
     context = _context(settings, applications)
     context.only_pods = only_pods
     unhealthy: list[str] = []

@@ -1,8 +1,4 @@
-"""Notices a service that breaks only some time after a fault, while the run has gone on to other services.
-
-A `trial` is the record of one fault. A bystander is a service that failed during a fault although it is not known to
-need the fault's victim.
-"""
+"""Notices a service that breaks only some time after a fault, while the run has gone on to other services."""
 
 from __future__ import annotations
 
@@ -38,10 +34,7 @@ class LateDamage:
         self._bystanders: set[str] = set()  # those that began to fail with the latest fault, and their callers
 
     def note(self, application: Application, trial: Trial, experiment: int) -> None:
-        """Remember which services a trial has disturbed. `experiment` is the index of its fault in the run.
-
-        Also remember the trial's bystanders, and whether it overloaded the cluster.
-        """
+        """Remember which services a trial has disturbed."""
         self._is_overloaded = bool(control_group.overload(trial, application))
         suspects = (occurrence.weakness.service for occurrence in control_group.bystanders(trial, application))
         self._bystanders = {caller for name in suspects for caller in application.callers_of(name)}
@@ -52,9 +45,6 @@ class LateDamage:
 
     def occurrences(self, application: Application) -> Iterator[Occurrence]:
         """Restart the services that had recovered and keep failing now, and yield a weakness for each.
-
-        Each weakness is traced to the latest fault that disturbed the service. It names a dependency only if the
-        restart cured the service.
 
         After an overload nothing is done, because healthy services fail too and a restart adds load.
         """

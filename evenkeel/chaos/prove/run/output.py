@@ -19,8 +19,6 @@ MAX_PODS = 3  # of a service, whose logs are read
 
 
 class OutputReader:
-    """Finds the log lines and the warning Events that a fault has caused."""
-
     def __init__(self, context: ExperimentContext) -> None:
         self._context = context
         self._usual_shapes: dict[str, set[str]] = {}
@@ -36,10 +34,7 @@ class OutputReader:
             self._usual_shapes[name] = set(pod_output.lines_by_shape(self._logs(application.services[name], {})))
 
     def read(self, application: Application, trial: Trial) -> dict[str, list[str]]:
-        """Return the new Events and log lines of each disturbed service, or one line that says where they are.
-
-        Call this before a repair deletes the pods.
-        """
+        """Call this before a repair deletes the pods."""
         warnings = pod_output.warnings(self._context.rest, application.namespaces) - self._warnings
         output = {}
         for name in application.affected(trial.fault):
@@ -53,7 +48,6 @@ class OutputReader:
         return output
 
     def _logs(self, service: Service, period: Mapping[str, int]) -> Iterator[str]:
-        """Yield the logs of up to `MAX_PODS` pods. Unready pods come last, because only the last lines are kept."""
         with suppress(ClusterError):
             pods = [] if service.unsupported_reason else self._context.about(service.app).app_pods()
             for pod in sorted(pods, key=lambda pod: not pod.ready)[-MAX_PODS:]:

@@ -108,7 +108,6 @@ def find_users(users: int, idle: Shares, measure: Callable[[int], Shares], round
         # added.
         factor = min(((1 - idle[name]) / share for name, share in added.items() if share >= MIN_EFFECT), default=1.0)
         wanted = max(fewest, min(MAX_LOCUST_USERS, round(users * min(factor, MAX_GROWTH))))
-        # Stop if the users can't change, or if they are within the tolerance of the number that is needed.
         if wanted == users or abs(1 - 1 / factor) <= 1 - ENOUGH:
             break
         users = wanted
@@ -117,7 +116,6 @@ def find_users(users: int, idle: Shares, measure: Callable[[int], Shares], round
 
 
 def checks(offered: Offer, result: Result) -> Iterator[Check]:
-    """Yield for each workload whether its load was offered, and whether Prometheus saw a pod run out of CPU."""
     if result.injected is None:
         return
     for workload, load in offered.loads.items():
@@ -134,7 +132,6 @@ def checks(offered: Offer, result: Result) -> Iterator[Check]:
 
 
 def _saturation(settings: Settings, workload: str, load: Load, seconds: float) -> Check:
-    """Return a check of whether the workload's busiest pod used up its CPU in the last `seconds`."""
     verdict, message = NOT_APPLICABLE, f"no Prometheus has the CPU usage of {workload}"
     try:
         prometheus = prometheus_for(settings, settings.load_profile(), settings.open_cluster())
@@ -151,7 +148,6 @@ def _saturation(settings: Settings, workload: str, load: Load, seconds: float) -
 
 
 def _snapshot_under(traffic: Traffic, settings: Settings, settle_s: float) -> Snapshot:
-    """Run Locust until all users have started and `settle_s` more seconds have passed, and return a snapshot."""
     progress.report(f"measuring the CPU usage with {traffic.users} users of {traffic.locustfile}")
     locust = locustfile.Locust(traffic, locustfile.default_host(settings))
     try:

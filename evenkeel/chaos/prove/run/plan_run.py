@@ -137,7 +137,6 @@ class PlanRun:
 
     @property
     def application(self) -> Application:
-        """The application with all that the run has learned."""
         application = self.findings.with_lessons(self.estimates.application)
         services = {
             name: dataclasses.replace(
@@ -169,11 +168,7 @@ class PlanRun:
 
     @property
     def problems(self) -> list[str]:
-        """What the run has left broken.
-
-        This has the errors of failed restarts, and the services and journeys that still fail. Services that were broken
-        before the first fault, or by somebody else, are left out.
-        """
+        """What the run has left broken."""
         unrelated = {*self._degraded, *(self._repairer.broken_before or ())}
         broken = sorted(filter(None, (self._repairer.broken - unrelated) | self._traffic.given_up))
         errors = dict.fromkeys(self._repairer.problems)
@@ -219,19 +214,13 @@ class PlanRun:
         return self._traffic.isolation_advice(self.estimates.application)
 
     def close(self) -> None:
-        """Stop the clients, and remove their pods."""
         self._traffic.close()
 
     def dry_runs(self) -> list[runner.DryRun]:
-        """Return what each fault of the plan would hit."""
         return [self._replanner.dry_run(self.application, fault) for fault in self.plan.faults]
 
     def run_faults(self, was_interrupted: Callable[[], bool], on_start: FaultCallback, on_result: FaultCallback) -> str:
-        """Run the planned faults until the run ends. Return the reason if it ends early, or else an empty string.
-
-        After each fault, this looks for late damage, waits until the cluster is healthy, and plans the rest again.
-        `on_start` is called before each fault, and `on_result` when the fault has a result.
-        """
+        """Run the planned faults until the run ends. Return the reason if it ends early, or else an empty string."""
         self._repairer.was_interrupted = was_interrupted
         rollouts = (fault for fault in self.plan.faults if fault.kind is Scenario.ROLLOUT)
         self._repairer.rolled_out = {victim for fault in rollouts for victim in fault.victims}
@@ -255,7 +244,6 @@ class PlanRun:
         return ""
 
     def _try_fault(self, fault: PlannedFault, on_start: FaultCallback, on_result: FaultCallback) -> bool:
-        """Run a fault and return True. If some tests can't be measured, give them up, replan and return False."""
         on_start(fault)
         try:
             self._run_fault(fault)
@@ -276,10 +264,10 @@ class PlanRun:
             self._plan_again(self._latest.section.fault)
 
     def _suspect_late_damage(self) -> bool:
-        """Record an occurrence for each service that recovered from a fault and broke later. Return True if any did.
+        """Restart and suspect each service that recovered from a fault and broke later. Return True if any did.
 
-        Services that somebody else has broken are excluded first. The others are restarted. The occurrences are also
-        added to the saved history of the latest fault, so that a replay finds them.
+        Services that somebody else has broken are excluded first. The occurrences are also added to the saved history
+        of the latest fault, so that a replay finds them.
         """
         self._set_aside_degraded(self._changed_by_others())
         self._traffic.ignored.update(self._degraded)
@@ -293,12 +281,7 @@ class PlanRun:
         return bool(late)
 
     def _changed_by_others(self) -> set[str]:
-        """Return the services whose unready pods have all appeared while no fault was disturbing them.
-
-        A service is left out, as possibly damaged by the run, if the run has restarted it, or if an unready pod already
-        existed during a fault on it. The same goes for a pod from before the run (`created` is `-inf`) that has been
-        Ready.
-        """
+        """Return the services whose unready pods have all appeared while no fault was disturbing them."""
         maybe_damaged = set(self._repairer.restarted)
         for pod in self._traffic.pods():
             if pod.is_ready or pod.deleted < inf:
@@ -311,7 +294,6 @@ class PlanRun:
         return self._traffic.unready() - maybe_damaged
 
     def _set_aside_degraded(self, names: Collection[str]) -> None:
-        """Stop testing, awaiting and restarting those of the services that are degraded."""
         if apps := self._apps(names):
             by_workload = health.degraded(self.settings, {str(app): app for own in apps.values() for app in own})
             self._degraded |= {
@@ -324,7 +306,6 @@ class PlanRun:
         return {name: service.apps for name, service in services if name in names and not service.unsupported_reason}
 
     def _health_problems(self, fault: PlannedFault) -> list[str]:
-        """Wait for the blast radius of a fault to be healthy, and return what is not."""
         apps = self._apps(self._blast_radius(fault) - self._repairer.broken)
         timeout_s = HEALTH_TIMEOUT_S + durations.slowest_start_s(self.application, apps)
         awaited = [app for own in apps.values() for app in own]
@@ -448,9 +429,7 @@ class PlanRun:
     def _outcome(self, fault: PlannedFault, results: Sequence[Result], known: int) -> str:
         """Describe the result of the latest fault for the progress output.
 
-        The text is the first of these that applies: the weaknesses by their state, a verdict other than a pass, a test
-        that the fault has missed, or the pass. `known` is the number of weaknesses that were confirmed before this
-        fault.
+        `known` is the number of weaknesses that were confirmed before this fault.
         """
         confirmed = self.findings.weaknesses.confirmed
 
@@ -487,7 +466,6 @@ class PlanRun:
         return f"no weakness, but requests failed for {outage_s:.1f} s" if outage_s else PASS
 
     def _complete(self, application: Application, occurrence: Occurrence) -> Weakness:
-        """Return the weakness of a confirmed occurrence, with a description of its fault and a test that shows it."""
         weakness, application = occurrence.weakness, application.about(occurrence.test.workload)
         return replace(
             weakness,

@@ -17,10 +17,7 @@ from evenkeel.report.writer import RunHeader, RunWriter
 
 
 def earlier_results(snapshot: Snapshot, settings: Settings) -> list[Tested]:
-    """Return the tests that earlier runs in the same base directory have tested on the same cluster.
-
-    Interrupted runs count too.
-    """
+    """Return the results of earlier runs in the same base directory and on the same cluster, even if interrupted."""
     directory = Path(settings.run_directory).absolute()
     base = directory.parent if settings.run_directory and runs.is_run_directory(directory) else runs.base_directory()
     cluster = msgspec.convert(snapshot.cluster, model.Cluster)

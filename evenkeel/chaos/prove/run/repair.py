@@ -1,9 +1,6 @@
 """Restarts what a fault has left broken, so that the fault can be repeated and no later one is blamed.
 
-A `trial` is the record of one fault. A journey is a function of the user that acts as a client, and its `entries` are
-the services to which it connects. Its work is what the application has accepted from it, such as orders. Work is lost
-if the journey's check of it never passes, and a `Settlement` counts that. A journey is stalled if its calls succeed but
-its new work keeps being lost. It is given up if nothing has cured it.
+A journey is stalled if its calls succeed but its new work keeps being lost. It is given up if nothing has cured it.
 """
 
 from __future__ import annotations
@@ -60,11 +57,6 @@ class Repairer:
     _no_correction: set[tuple[str, frozenset[str]]] = field(default_factory=set)  # restarts that fixed no work
 
     def note_baseline(self, requests: Collection[Requests]) -> None:
-        """Before a fault, mark the failing services as broken, and unmark those that have recovered.
-
-        A broken service stays broken while it has an unready pod. `broken_before` keeps only the services that have
-        been broken before every fault so far. Journeys that fail or are stalled are given up.
-        """
         self._note_journeys(requests)
         failing = {client.service for client in requests if client.is_failing and not client.journey}
         self.broken = failing | (self.broken & self.traffic.unready())
@@ -82,11 +74,7 @@ class Repairer:
         } | self.stalled
 
     def after(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
-        """Restart what a fault has left broken, and check the journeys' work. Return the trial with the results.
-
-        The failing services are restarted first. If some stay broken, their dependencies are restarted in turn, unless
-        the cluster is overloaded. The journeys are repaired last.
-        """
+        """Restart what a fault has left broken, and check the journeys' work."""
         progress.report("checking the work, and repairing any damage")
         traffic, affected = self.traffic, application.affected(trial.fault)
         self._tried.clear()
@@ -107,9 +95,7 @@ class Repairer:
     def _after_services(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
         """Repair the failing journeys, check the work of all journeys, and return the trial with the results.
 
-        Lost work is not held against the fault if a healthy service that the journey needs was restarted meanwhile. For
-        lost work that nothing explains, callers are restarted to see whether they only had stale state. In an
-        overloaded cluster, neither that nor the repair of failing journeys is tried.
+        Lost work is not held against the fault if a healthy service that the journey needs was restarted meanwhile.
         """
         revived, dead = ({}, set[str]()) if is_overloaded else self._revive(application, trial)
         restarted_healthy = set(self._tried)  # each may have lost work of the journeys that need it
@@ -259,10 +245,7 @@ class Repairer:
     ) -> tuple[dict[str, str], set[str]]:
         """Restart one service after another until the `broken` journeys work again.
 
-        `still_broken` returns those of the given journeys that don't work yet. Return the service that has cured each
-        journey, and the journeys that remain broken.
-
-        If every possible cure was tried, the remaining journeys are remembered as incurable.
+        Return the service that has cured each journey, and the journeys that remain broken.
         """
         cured: dict[str, str] = {}
         entries = [self.traffic.entries(journey) for journey in broken]
@@ -287,16 +270,11 @@ class Repairer:
     def _candidates(
         self, names: Iterable[str], spared: Collection[str], unhealthy: Collection[str] = ()
     ) -> Iterator[str]:
-        """Yield those of `names` that may be restarted, for as long as the run has time.
-
-        A service may be restarted if it is `unhealthy` or the plan rolls it out anyway, unless it is `spared`.
-        """
         for name in names:
             if (name in self.rolled_out or name in unhealthy) and name not in spared and self.has_time():
                 yield name
 
     def _try_restart(self, application: Application, name: str) -> bool:
-        """Restart a service, and the callers that don't survive that. Return whether all have been restarted."""
         progress.record(f"restarting {name}, to see whether that helps")
         self._tried.add(name)
         callers = [call.caller for call in application.calls if call.breaks_caller and call.dependency == name]
@@ -304,7 +282,6 @@ class Repairer:
         return all(self._restart(application, service) for service in (name, *testable))
 
     def _restart(self, application: Application, name: str) -> bool:
-        """Restart the pods of one service. Return False if that failed or the run was interrupted."""
         self.restarted.add(name)
         try:
             for app in application.services[name].apps:
@@ -322,9 +299,8 @@ def _possible_cures(
 ) -> list[str]:
     """Return the services whose restart may cure some broken journeys, the likeliest first.
 
-    `entries` has the entry services of each journey. The services in `earlier`, which have cured these journeys before,
-    come first. Among the rest, workers precede workloads with a Service. Last come the callers that the fault should
-    not have disturbed, such as a worker that got stuck late after an earlier fault.
+    The services in `earlier` have cured these journeys before. Last come the callers that the fault should not have
+    disturbed, such as a worker that got stuck late after an earlier fault.
     """
     curable = _curable(application, fault)
     disturbed = {name for name in curable if any(application.may_need(known, [name]) for known in entries)}
@@ -338,16 +314,11 @@ def _possible_cures(
 
 
 def _curable(application: Application, fault: PlannedFault) -> set[str]:
-    """Return the services that a restart may cure after this fault.
-
-    These are the affected services that call another service, and the victims of a fault on the service itself. A
-    victim whose pods the fault has already replaced is left out.
-    """
+    """Return the services that a restart may cure after this fault."""
     replaced = fault.victims if fault.procedure.replaces_pods else ()
     victims = fault.victims if fault.procedure.hits is Hits.ITSELF else ()
     return (application.affected(fault) & _callers(application)).union(victims).difference(replaced)
 
 
 def _callers(application: Application) -> set[str]:
-    """Return the testable services that call another."""
     return {call.caller for call in application.calls if not application.services[call.caller].unsupported_reason}

@@ -86,12 +86,7 @@ class PlanTraffic:
         self._failed: Counter[str] = Counter()
 
     def _expected_clients(self, application: Application) -> Clients:
-        """Return what the clients can measure if all of their requests succeed.
-
-        A service is measured if a probe pod can reach its Service, if `--app-url` is given, or if the policy has probes
-        for it. `accepted` has the services that the policy allows to stay untested. `has_own` says that the user has
-        clients or checks of their own, which may notice a fault on any service.
-        """
+        """Return what the clients can measure if all of their requests succeed."""
         settings, profile = self._settings, self._profile
         has_route = set(service_requests.allowed_routes(profile)) - {routes.DNS}
         probed = frozenset(
@@ -129,7 +124,6 @@ class PlanTraffic:
         progress.report("starting the clients")
         warm_at = clock.now() + WARM_UP_S
         choice = service_requests.requests_for(self.context, self._profile)
-        # A probe of an additional port (`further_port`) may go to a Service that is not under test, and is dropped.
         own = [probe for probe in choice.probes if not probe.further_port or probe.service in self._rows]
         self.probes = service_requests.as_real_clients(own)
         self.keep_sending()
@@ -141,7 +135,6 @@ class PlanTraffic:
         self.probes = [request.probe for request in sent if request.has_succeeded]
 
     def _entry_ports(self) -> dict[int, str]:
-        """Return the service behind each port by which this machine can reach one: an address, or a node port."""
         paths = {resource_path("services", app.namespace) for app in self.context.applications}
         services = [service for path in paths for service in self.context.rest.items(path, Service)]
         ports = {port.node_port: "/".join(service.key) for service in services for port in service.tcp_ports()}
@@ -169,11 +162,7 @@ class PlanTraffic:
                     raise locustfile.LocustfileError(users, "it sent nothing to this cluster; use paths, not full URLs")
 
     def _note_responses(self, sent: Sequence[Sent]) -> None:
-        """Record from the first responses which services can be measured, and which probes of the policy fail.
-
-        A service can be measured if a suitable request to it has succeeded, unless a probe that the policy defines for
-        it fails. It is also `serving` if it has answered a real request, and not only a TCP connect or a health check.
-        """
+        """Record from the first responses which services can be measured, and which probes of the policy fail."""
         allowed = service_requests.allowed_routes(self._profile)
         measured, failed_probes = set(), {}
         for name, service in self._services.items():
@@ -194,7 +183,6 @@ class PlanTraffic:
         )
 
     def _warn_if_blocked(self, sent: Sequence[Sent]) -> None:
-        """Report the services that never responded to a probe pod, with advice about NetworkPolicies."""
         silent = [request.probe for request in sent if not (request.has_response or request.probe.outside)]
         names = sorted({self._rows.get(probe.service, probe.service) for probe in silent} - self.clients.measured)
         if not names:
@@ -219,7 +207,6 @@ class PlanTraffic:
         return startup.network_advice(context, candidates[0]) if candidates else ""
 
     def close(self) -> None:
-        """Stop all clients, and remove their pods."""
         self._stack.close()
 
     def keep_sending(self, avoided: Collection[str] = ()) -> None:
@@ -239,20 +226,13 @@ class PlanTraffic:
 
     @contextmanager
     def doubled(self, services: Collection[str]) -> Iterator[None]:
-        """Send twice as many real requests to these services during a `with` statement.
-
-        The additional requests only add load. Their results are not read.
-        """
+        """The additional requests only add load. Their results are not read."""
         real = [probe for probe in self.probes if probe.is_real and self._rows[probe.service] in services]
         with running(probes.patient(self.context, real)):
             yield
 
     def try_bursts(self) -> None:
-        """Find the journeys that can have bursts of overlapping calls, by trying a burst of each without a fault.
-
-        A journey qualifies if none of its calls fails, none of its work is lost, and no probe of a service fails
-        meanwhile.
-        """
+        """Find the journeys that can have bursts of overlapping calls, by trying a burst of each without a fault."""
         candidates = [journey for journey in self._journeys if journey.can_overlap]
         if not candidates:
             return
@@ -275,13 +255,11 @@ class PlanTraffic:
                 journey.forget(clock.now())  # so that the work of this burst is not checked after a fault
 
     def start_bursts(self, is_wanted: Callable[[frozenset[str]], bool]) -> dict[str, Burst]:
-        """Start a burst of each qualified, working journey whose `entries` satisfy `is_wanted`. Return them by name."""
         working = (journey for journey in self._overlapping if journey.name not in self.given_up)
         return {journey.name: journey.burst() for journey in working if is_wanted(self.entries(journey.name))}
 
     @contextmanager
     def with_locust(self) -> Iterator[None]:
-        """Run the user's locustfile, if there is one, during a `with` statement. Raises `LocustfileError`."""
         with ExitStack() as stack:
             if configured := locustfile.configured(self._settings, self._profile):
                 users = stack.enter_context(running(UserTraffic(configured, locustfile.default_host(self._settings))))
@@ -291,7 +269,6 @@ class PlanTraffic:
             yield
 
     def requests(self) -> list[Requests]:
-        """Return every client with its calls so far: the probes, the journeys and the locustfile's requests."""
         found = [
             Requests(
                 series.probe.name,
@@ -318,32 +295,25 @@ class PlanTraffic:
         return [requests for requests in found if requests.service not in self.ignored]
 
     def pods(self) -> list[PodLife]:
-        """Return the lives of the application's pods so far."""
         with self._follower.lock:
             return copy.deepcopy(list(self._lives.lives.values()))
 
     def unready(self) -> set[str]:
-        """Return the services that have a pod which is neither Ready nor terminating."""
         with self._follower.lock:
             waiting = (pod for pod in self._lives.lives.values() if not pod.is_ready and pod.deleted == inf)
             return {service for pod in waiting for service in pod.services} - self.ignored
 
     def is_unreachable(self, service: str) -> bool:
-        """Return whether new connections to a Service, named NAMESPACE/NAME, are known to fail by now."""
         sent = [requests for requests in self.requests() if requests.connects_to(service)]
         return bool(sent) and all(requests.has_gone_down for requests in sent)
 
     def wait_until_steady(self, services: Collection[str], timeout_s: float, *, since: float = 0.0) -> None:
-        """Wait for up to `timeout_s` seconds until `is_steady` holds.
-
-        In `services`, the empty name stands for the clients that have no service.
-        """
+        """In `services`, the empty name stands for the clients that have no service."""
         for _ in attempts(timeout_s, POLL_S):
             if self.is_steady(services, since=since):
                 return
 
     def is_steady(self, services: Collection[str], *, since: float) -> bool:
-        """Return whether the services are Ready, their requests succeed, and calls from before `since` have ended."""
         watched = self._awaited(services)
         are_answered = all(requests.is_steady and requests.history.is_complete(since) for requests in watched)
         return are_answered and self.unready().isdisjoint(services)
@@ -358,7 +328,6 @@ class PlanTraffic:
         return [client for client in self.requests() if client.service in services and client.name not in self.given_up]
 
     def failing(self) -> set[str]:
-        """Return the services whose requests keep failing, or that have an unready pod."""
         return {
             requests.service for requests in self.requests() if requests.service and requests.is_failing
         } | self.unready()
@@ -368,7 +337,6 @@ class PlanTraffic:
         return self.failing() | {requests.service for requests in self.requests() if requests.is_flapping}
 
     def failing_journeys(self, names: set[str], timeout_s: float) -> set[str]:
-        """Return those of the named journeys that don't succeed steadily within `timeout_s` seconds."""
 
         def unsteady() -> set[str]:
             return names - {requests.name for requests in self.requests() if requests.is_steady}
@@ -387,7 +355,6 @@ class PlanTraffic:
         return max((ended for journey in journeys for ended in journey.accepted(since)[:NEW_CALLS]), default=since)
 
     def settle(self, until: float, skipped: Collection[str]) -> dict[str, Settlement]:
-        """Check each journey's work that was accepted between `forget_work` and `until`, unless it is `skipped`."""
         journeys = (journey for journey in self._journeys if journey.name not in skipped)
         return {journey.name: journey.settle(until, self._profile.redelivery_s) for journey in journeys}
 
@@ -420,7 +387,6 @@ class PlanTraffic:
         return {name for name, work in new.items() if work.lost or work.problem or not work.accepted}
 
     def forget_work(self, before: float) -> None:
-        """Never check the work again that was accepted before that time."""
         for journey in self._journeys:
             journey.forget(before)
 
@@ -436,5 +402,4 @@ class PlanTraffic:
         return {name: failed / self._sent[name] for name, failed in self._failed.items() if failed}
 
     def forget(self, before: float) -> None:
-        """Drop the probes' calls that ended before the monotonic time `before`, to free memory."""
         self._probes.forget(before)
