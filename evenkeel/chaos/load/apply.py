@@ -24,18 +24,11 @@ class _Resources(msgspec.Struct):
 
 
 class Applier:
-    """A client for server-side apply that caches API discovery for each group."""
-
     def __init__(self, rest: Rest) -> None:
         self._rest = rest
         self._served: dict[str, dict[str, _Resource]] = {}
 
     def apply(self, objects: Iterable[Mapping[str, Any]], namespace: str) -> None:
-        """Create or update each object. Objects without a namespace go into `namespace`.
-
-        Raises:
-            RestError: The API rejected an object or can't be reached.
-        """
         query = {"fieldManager": "evenkeel", "force": "true"}
         content_type = "application/apply-patch+yaml"  # JSON is YAML
         for manifest in objects:
@@ -44,11 +37,7 @@ class Applier:
             )
 
     def path(self, manifest: Mapping[str, Any], namespace: str) -> str:
-        """Return the API path of an object.
-
-        Raises:
-            RestError: The API does not serve the object's kind.
-        """
+        """Return the API path of an object. Raises `RestError` if the API does not serve its kind."""
         version = str(manifest["apiVersion"])
         metadata = manifest["metadata"]
         base = f"/apis/{version}" if "/" in version else f"/api/{version}"
@@ -58,7 +47,6 @@ class Applier:
         return f"{base}/{resource.name}/{quote_name(str(metadata['name']))}"
 
     def _resource(self, base: str, kind: str) -> _Resource:
-        """Return the API resource for `kind` at the path `base`, and wait for it if its CRD was only just applied."""
         for _ in attempts(_DISCOVERY_TIMEOUT_S, every_s=0.25):
             if kind in self._served.get(base, ()):
                 return self._served[base][kind]

@@ -16,7 +16,6 @@ class UsageError(Exception):
 
 @cache
 def all_scenarios() -> dict[str, LoadScenario]:
-    """Return all load scenarios by name, in order of their controls."""
     for module in pkgutil.iter_modules(scenarios.__path__):
         import_module(f"{scenarios.__name__}.{module.name}")
     instances = [subclass() for subclass in LoadScenario.__subclasses__()]
@@ -27,11 +26,6 @@ def all_scenarios() -> dict[str, LoadScenario]:
 
 
 def find_scenario(name_or_control: str) -> LoadScenario:
-    """Return the load scenario with this name or control id.
-
-    Raises:
-        UsageError: There is no such scenario.
-    """
     for name, scenario in all_scenarios().items():
         if name_or_control == name or name_or_control.upper() in scenario.controls:
             return scenario

@@ -41,11 +41,7 @@ class NotApplicableError(Exception):
 
 
 def node_port_url(cluster: Cluster, port_index: int = 0) -> str:
-    """Return the URL of one of the load tests' NodePorts. `port_index` is an index into `NODE_PORTS`.
-
-    Raises:
-        NotApplicableError: The cluster has no known URL for this NodePort.
-    """
+    """`port_index` is an index into `NODE_PORTS`. Raises `NotApplicableError` if the port has no known URL."""
     port = manifests.NODE_PORTS[port_index]
     url = cluster.node_port_url(port)
     if url is None:
@@ -82,17 +78,9 @@ class LoadContext:
     traffic: dict[str, RunningTraffic] = field(default_factory=dict)
 
     def node_port_url(self, port_index: int = 0) -> str:
-        """Return the URL of a NodePort Service of this load test.
-
-        Raises:
-            NotApplicableError: The cluster has no known URL for this NodePort.
-        """
         return node_port_url(self.cluster, port_index)
 
-    # Changes --------------------------------------------------------------------------------------------------------
-
     def manifest(self, application: str = SERVICE_UNDER_TEST, **variables: object) -> list[dict[str, Any]]:
-        """Return a sample application's objects, rendered for the load test's namespace."""
         return manifests.manifest(application, self.namespace, **variables)
 
     def apply(self, *objects: Mapping[str, Any]) -> None:
@@ -110,10 +98,6 @@ class LoadContext:
     def deploy(
         self, *objects: Mapping[str, Any], port_index: int = 0, every_s: float = 0.5, **sampling: Any
     ) -> SampledDeployment:
-        """Apply a Deployment with its related objects, start sampling it, and wait until it is Ready and responds.
-
-        `sampling` has further fields of `SampledDeployment`.
-        """
         self.apply(*objects)
         (deployment,) = (manifest for manifest in objects if manifest["kind"] == "Deployment")
         workload = self.workload(deployment["metadata"]["name"], **sampling)
@@ -123,18 +107,15 @@ class LoadContext:
         return workload
 
     def patch(self, workload: SampledDeployment, body: Mapping[str, Any], *subresource: str) -> None:
-        """Apply a merge patch to a Deployment or one of its subresources."""
         self.rest.merge(
             resource_path("apps/v1/deployments", workload.namespace, workload.deployment, *subresource), body
         )
 
     def scale(self, workload: SampledDeployment, replicas: int) -> None:
-        """Set a Deployment's replicas through its scale subresource, as `kubectl scale` does."""
         self.mark("acted", f"scaled to {replicas}")
         self.patch(workload, {"spec": {"replicas": replicas}}, "scale")
 
     def can_inject(self, fault_id: str) -> bool:
-        """Return whether the cluster has the capabilities that the fault needs."""
         return faults.fault(fault_id).requirements.capabilities <= self.cluster.capabilities
 
     @contextmanager
@@ -166,10 +147,9 @@ class LoadContext:
         self.safety.journal.record("", entry)
 
     def start_traffic(self, track: str, traffic: LoadTraffic) -> RunningTraffic:
-        """Start Locust against a service, and wait until its first second is recorded.
+        """Start Locust, and wait for its first second.
 
-        Raises:
-            TrafficError: The traffic exceeds a limit, or Locust did not start.
+        Raises `TrafficError` if it exceeds a limit or does not start.
         """
         traffic.check(self.settings.app_url)
         self.safety.guard.check()
@@ -180,18 +160,13 @@ class LoadContext:
         locust.wait_started()
         return locust
 
-    # Observation ----------------------------------------------------------------------------------------------------
-
     def workload(self, deployment: str, **sampling: Any) -> SampledDeployment:
-        """Return a reference to a Deployment in the load test's namespace."""
         return SampledDeployment(namespace=self.namespace, deployment=deployment, **sampling)
 
     def watch(self, workload: SampledDeployment, every_s: float = 0.5) -> None:
-        """Start sampling a Deployment. The samples are recorded under its name."""
         self.samplers[workload.deployment] = Sampler(self.rest, workload, every_s)
 
     def mark(self, kind: str, what: str, at: float | None = None) -> float:
-        """Add a mark to the timeline, and return its time. `at` defaults to now."""
         self.marks.append(TimelineMark(at=clock.now() if at is None else at, kind=kind, what=what))
         return self.marks[-1].at
 
@@ -214,7 +189,6 @@ class LoadContext:
         raise LoadTestError(f"timed out after {within_s:g} s waiting until {description}{detail}")
 
     def wait_ready(self, workload: SampledDeployment, replicas: int, within_s: float = 60.0) -> None:
-        """Wait until the rollout is complete and exactly `replicas` pods exist and are Ready."""
 
         def is_ready() -> bool:
             sample = sample_workload(self.rest, workload)
@@ -223,15 +197,11 @@ class LoadContext:
         self.wait(f"{workload} has {replicas} Ready pods", is_ready, within_s)
 
     def wait_until_serving(self, port_index: int = 0, within_s: float = 20.0, path: str = "/hostname") -> None:
-        """Wait until the NodePort URL returns a status of 2xx ten times in a row."""
         pool = urllib3.PoolManager(retries=False, timeout=1.0)
         url = f"{self.node_port_url(port_index)}{path}"
         self.wait(f"{url} responds", lambda: all(pool.request("GET", url).status < 300 for _ in range(10)), within_s)
 
-    # Result ---------------------------------------------------------------------------------------------------------
-
     def stop(self) -> LoadRecording:
-        """Stop all traffic and sampling, and return the recording."""
         for locust in self.traffic.values():
             locust.stop()
         for sampler in self.samplers.values():

@@ -12,8 +12,6 @@ from evenkeel.chaos.result import FAIL, PASS, UNKNOWN
 
 
 class Evaluation:
-    """A collector of the figures and timeline marks that a load scenario derives from its recording."""
-
     def __init__(self, control: str, budgets: Mapping[str, Mapping[str, float]]) -> None:
         self.control = control  # the control that the next figures belong to
         self.latency_target_s: float | None = None  # the limit of p95 latency, for the chart
@@ -22,7 +20,6 @@ class Evaluation:
         self._limits = budgets
 
     def limit(self, name: str, default: float) -> float:
-        """Return the policy's limit for this figure of the current control, or `default`."""
         return float(self._limits.get(self.control, {}).get(name, default))
 
     def add_figure(
@@ -108,7 +105,6 @@ class Evaluation:
 
 
 def explain(figure: LoadMetric) -> str:
-    """Return a one-sentence description of a figure and its limit."""
     text = figure.what if figure.value is not None or figure.never_happened else f"not measured: {figure.what}"
     if figure.budget is not None:
         text += f" ({'at least' if figure.at_least else 'at most'} {f'{figure.budget:g} {figure.unit}'.strip()})"
@@ -116,7 +112,6 @@ def explain(figure: LoadMetric) -> str:
 
 
 def result_text(result: Load) -> str:
-    """Format a result for the terminal, with one line for each figure, event and traffic source."""
     lines = [
         f"{result.verdict.upper():8} {' '.join(result.controls)} {result.name} ({result.variant}): {result.title}",
         f"  {result.reason}",

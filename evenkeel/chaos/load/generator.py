@@ -27,10 +27,7 @@ Some is always missing, because the plan counts a whole second of requests for a
 
 
 def affordable_rate(machine_cores: float, baseline: Sequence[TrafficStats] = ()) -> float:
-    """Return the requests a second that a machine with this many cores can send on time.
-
-    The CPU cost of a request is taken from `baseline`, or without one from `USUAL_REQUESTS_PER_CORE`.
-    """
+    """The CPU cost of a request is taken from `baseline`, or without one from `USUAL_REQUESTS_PER_CORE`."""
     cpu_s = sum(second.cpu for second in baseline)
     requests_per_core = sum(second.requests for second in baseline) / cpu_s if cpu_s else USUAL_REQUESTS_PER_CORE
     return GENERATOR_CPU_SHARE * machine_cores * requests_per_core
@@ -43,7 +40,6 @@ def fitted_rates(*rates: float) -> list[int]:
 
 
 def summarize(seconds: Sequence[TrafficStats]) -> Generator:
-    """Return the generator's CPU use, timer lag and request rates, ignoring Locust's start in the first second."""
     counted = seconds[1:]
     if not counted:
         return Generator()
@@ -59,11 +55,7 @@ def summarize(seconds: Sequence[TrafficStats]) -> Generator:
 
 
 def bottleneck(seconds: Sequence[TrafficStats]) -> str:
-    """Return why the generator makes a recording inconclusive, or an empty string if it kept up.
-
-    It did not if Locust was too often out of CPU or late, if the relay to the Service disturbed too many seconds, or if
-    more than `MAX_UNSENT_S` seconds' worth of the peak load was never sent.
-    """
+    """Return why the generator makes a recording inconclusive, or an empty string if it kept up."""
     usage = summarize(seconds)
     if not usage.seconds:
         return "locust recorded nothing"

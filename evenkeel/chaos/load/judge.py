@@ -26,10 +26,7 @@ DESCRIPTION = ("name", "title", "variant", "target", "driver", "reason_code", "s
 
 
 def judge(history: History, policy: Profile) -> Load:
-    """Return the result of a load test. It has figures only if the scenario ran to its end.
-
-    If the history can't show whether another `policy` than the run's own is met, this is recorded as a problem.
-    """
+    """Return the result of a load test."""
     scenario = catalogue.all_scenarios()[history.experiment.name]
     recording: LoadRecording = history.section
     control, record = scenario.controls[0], history.record
@@ -81,8 +78,7 @@ def _overload(recording: LoadRecording, figures: Sequence[LoadMetric]) -> str:
 def record_of(figures: Sequence[LoadMetric], inconclusive_reason: str = "") -> ExperimentRecord:
     """Return the record of a completed scenario, with a check for each figure that has a limit.
 
-    With an `inconclusive_reason`, a failure may be the load generator's own, so it becomes unknown. If no figure has a
-    limit, `needs_limit` keeps the record from passing.
+    With an `inconclusive_reason`, a failure may be the load generator's own, so it becomes unknown.
     """
     checks = tuple(
         Check(
@@ -101,12 +97,10 @@ def record_of(figures: Sequence[LoadMetric], inconclusive_reason: str = "") -> E
 
 
 def request_limit(policy: Profile, control: str) -> OutageLimit:
-    """Return the longest outage that a request of the user's locustfile may have during a load test."""
     return allowed_outage(policy, control, ServiceClass(), override_s=policy.traffic.max_outage_s)
 
 
 def _unless_starved(figure: LoadMetric, contention: starvation.Contention) -> LoadMetric:
-    """Return `figure`, but as unknown if it missed a time limit by a delay that a lack of CPU can explain."""
     missed_time_limit = figure.verdict == FAIL and figure.unit == "s" and not figure.at_least
     if missed_time_limit and figure.value is not None and contention.explains_delay(figure.value, figure.budget or 0.0):
         return replace(figure, verdict=UNKNOWN, why=f"the machine was starved: {contention}")
@@ -114,7 +108,6 @@ def _unless_starved(figure: LoadMetric, contention: starvation.Contention) -> Lo
 
 
 def _user_figures(history: History, policy: Profile, control: str) -> Iterator[LoadMetric]:
-    """Yield the figures of the user's locustfile and of the policy's objectives."""
     if history.locust is not None:
         times = history.times
         period = call_results.Period(
@@ -130,7 +123,6 @@ def _user_figures(history: History, policy: Profile, control: str) -> Iterator[L
 
 
 def _request_figures(request: RequestResult, control: str) -> Iterator[LoadMetric]:
-    """Yield the figures of one request of the user's locustfile: its longest outage, and its latency."""
     yield LoadMetric(
         control=control,
         name=f"outage of {request.name}",

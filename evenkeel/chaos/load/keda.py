@@ -42,11 +42,6 @@ def require(context: LoadContext) -> None:
 
 
 def prometheus_url(context: LoadContext) -> str:
-    """Return the in-cluster URL of the Prometheus that KEDA queries.
-
-    Raises:
-        LoadTestError: Neither the cluster nor the policy names one.
-    """
     url = context.cluster.in_cluster_prometheus_url() or context.profile.prometheus.in_cluster_url
     if not url:
         raise LoadTestError(
@@ -72,7 +67,6 @@ def deploy_scraped_gateway(context: LoadContext, retries: int = GATEWAY_RETRIES)
 
 
 def _install(context: LoadContext) -> None:
-    """Install the locally built KEDA after recording its removal, and wait until it serves external metrics."""
     keda = clusters.addon("keda")
     if keda is None:
         raise NotApplicableError("KEDA is not built on this machine yet: run `make keda`, about ten minutes on 2 cores")
@@ -88,11 +82,6 @@ def _install(context: LoadContext) -> None:
 
 
 def is_served(rest: Rest, path: str) -> bool:
-    """Return whether the API server serves this path.
-
-    Raises:
-        RestError: The request failed with an error other than 404 or 503.
-    """
     try:
         rest.request("GET", path)
     except RestError as error:

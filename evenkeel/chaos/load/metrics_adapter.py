@@ -16,11 +16,6 @@ API_SERVICE_PATH = "/apis/apiregistration.k8s.io/v1/apiservices/v1beta1.external
 
 
 def install(context: LoadContext) -> None:
-    """Install the test adapter, and wait until it serves the external metrics API.
-
-    Raises:
-        NotApplicableError: The cluster is not disposable, or another adapter already serves external metrics.
-    """
     if not context.cluster.disposable:
         raise NotApplicableError(
             f"cluster {context.cluster.name!r} has no external metrics API, which this load test needs; "

@@ -41,10 +41,7 @@ def read(ledger: Path) -> list[Operation]:
 
 
 def count_outcomes(operations: Sequence[Operation], stored_keys: Sequence[str]) -> dict[str, float]:
-    """Count the acknowledged, abandoned, retried, lost and duplicated operations, and find the slowest.
-
-    `stored_keys` has the key of each stored operation, once for every copy.
-    """
+    """`stored_keys` has the key of each stored operation, once for every copy."""
     acknowledged = [operation for operation in operations if operation.acknowledged]
     found = anomalies((operation.key for operation in acknowledged), stored_keys)
     return {

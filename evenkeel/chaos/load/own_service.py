@@ -25,12 +25,8 @@ _ONE_USER = LoadTraffic(shape=STEERED, host="", peak=1.0, base=1.0, per_user=1.0
 def candidates(context: LoadContext, deployment: Deployment) -> Iterator[LoadTraffic]:
     """Yield the traffic to try. The probes come first, because a locustfile may not reach this Deployment.
 
-    The first is made of the policy's HTTP probes of the first Service that selects the Deployment's pods. Only the
-    probes for the same port as the first probe are used. The second is the user's locustfile, if it has a `host`. Each
-    starts with one Locust user, and this function opens the connection into the cluster that it needs.
-
-    Raises:
-        LoadTestError: A probe's port does not exist, or its secret can't be read.
+    This opens the connection into the cluster that each needs. Raises `LoadTestError` if a probe's port does not exist,
+    or its secret can't be read.
     """
     for service in context.rest.items(resource_path("services", deployment.namespace), Service):
         probes = list(filter(is_http, context.profile.probes.get("/".join(service.key), ())))
@@ -63,7 +59,6 @@ def of_probes(probes: Sequence[Probe], url: str) -> LoadTraffic:
 
 
 def is_http(probe: Probe) -> bool:
-    """Return whether Locust can send the probe to its Service."""
     return probe.protocol == "http" and not probe.url and probe.service_proxy != "https"
 
 

@@ -25,16 +25,12 @@ END_OF_TIME = float("inf")
 
 
 class TimelineMark(msgspec.Struct, frozen=True, kw_only=True):
-    """A timestamped action or observation of a load scenario."""
-
     at: float
     kind: str  # load, acted, ready, ended
     what: str
 
 
 class ServiceRecording(msgspec.Struct, kw_only=True):
-    """The recorded traffic and pod states of one service."""
-
     name: str
     workload: str = ""
     traffic: LoadTraffic | None = None
@@ -44,26 +40,22 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
     workload_samples: list[WorkloadSample] = msgspec.field(default_factory=list, name="looks")
 
     def stats_between(self, start: float = 0.0, end: float = END_OF_TIME) -> TrafficStats:
-        """Return the summed traffic statistics of all seconds that overlap the period."""
         return sum_stats(self.seconds_between(start, end))
 
     def seconds_between(self, start: float, end: float) -> list[TrafficStats]:
-        """Return the traffic statistics of each second that overlaps the period."""
         return [second for second in self.seconds if second.t + 1 > start and second.t < end]
 
     def samples_between(self, start: float = 0.0, end: float = END_OF_TIME) -> list[WorkloadSample]:
-        """Return the workload samples in the period that were read without an error."""
         return [sample for sample in self.workload_samples if start <= sample.at < end and not sample.read_error]
 
     def first_time(self, after: float, condition: Callable[[WorkloadSample], bool]) -> float | None:
-        """Return the time of the first sample from `after` on that meets the condition, or None."""
         return next((sample.at for sample in self.samples_between(after) if condition(sample)), None)
 
     def latency_recovery_time(self, start: float, end: float, target_s: float) -> float | None:
         """Return the time from which latency stayed normal until `end`, or None if it did not recover.
 
-        A second is normal if it has a response, no failure, and a p95 within `target_s`. The result is never before
-        `start`. A recovery counts only if it lasted for at least `MIN_RECOVERED_S` seconds.
+        A second is normal if it has a response, no failure, and a p95 within `target_s`. A recovery counts only if it
+        lasted for at least `MIN_RECOVERED_S` seconds.
         """
         good = {
             second.t
@@ -76,21 +68,15 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
         return float(since) if end - since >= MIN_RECOVERED_S else None
 
     def scaling_steps(self, start: float, end: float = END_OF_TIME) -> list[int]:
-        """Return each change of the desired replica count in the period."""
         samples = self.samples_between(start, end)
         sizes = [sample.desired_replicas for sample in samples if sample.desired_replicas is not None]
         return [later - earlier for earlier, later in pairwise(sizes) if later != earlier]
 
     def direction_changes(self, start: float) -> int:
-        """Return how often the desired replica count changed direction after `start`."""
         return sum((earlier > 0) != (later > 0) for earlier, later in pairwise(self.scaling_steps(start)))
 
     def traffic_gap(self) -> str:
-        """Return why the traffic record is incomplete, or an empty string if it is complete.
-
-        The record is incomplete if Locust has failed, or if more than `MAX_UNRECORDED_TRAFFIC_S` of the seconds in
-        which traffic was due have no entry.
-        """
+        """Return why the traffic record is incomplete, or an empty string if it is complete."""
         if self.traffic_ends_at is None or not self.seconds:
             return ""
         recorded = {second.t for second in self.seconds}
@@ -104,7 +90,6 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
         return self.locust_failure
 
     def sampling_gap(self, start: float, end: float) -> str:
-        """Return why the pods were not sampled throughout the period, or an empty string if there is no such gap."""
         if not self.workload or end <= start:
             return ""
         polls = PollHistory(
@@ -120,8 +105,6 @@ class ServiceRecording(msgspec.Struct, kw_only=True):
 
 
 class LoadRecording(msgspec.Struct, kw_only=True, tag_field="of", tag="load"):
-    """The traffic statistics, pod samples and marks that a scenario has recorded for its services."""
-
     tracks: list[ServiceRecording] = []
     marks: list[TimelineMark] = []
     values: dict[str, float] = {}  # other measurements of the scenario
@@ -130,25 +113,20 @@ class LoadRecording(msgspec.Struct, kw_only=True, tag_field="of", tag="load"):
 
     @property
     def service(self) -> ServiceRecording:
-        """Return the recording of the service under test."""
         return self.tracks[0]
 
     def track(self, name: str) -> ServiceRecording:
-        """Return the recording of the service with this name."""
         return {track.name: track for track in self.tracks}[name]
 
     def mark_time(self, kind: str) -> float | None:
-        """Return the time of the first mark of this kind, or None."""
         return next((mark.at for mark in self.marks if mark.kind == kind), None)
 
     @property
     def span(self) -> tuple[float, float]:
-        """Return the start and end of the load period."""
         return self.mark_time("load") or 0.0, self.mark_time("ended") or END_OF_TIME
 
     @property
     def time_origin(self) -> float:
-        """Return the origin of the report's time axis: the start of the load, or else the first recorded time."""
         times = [float(second.t) for track in self.tracks for second in track.seconds] or [
             sample.at for track in self.tracks for sample in track.workload_samples
         ]
@@ -156,10 +134,7 @@ class LoadRecording(msgspec.Struct, kw_only=True, tag_field="of", tag="load"):
 
     @property
     def inconclusive_reason(self) -> str:
-        """Return why the recording is inconclusive, or an empty string.
-
-        It is inconclusive if the generator was the bottleneck, or if the traffic record or the pod samples have gaps.
-        """
+        """Return why the recording is inconclusive, or an empty string."""
         marks = sorted(mark.at for mark in self.marks) or [0.0]
         reasons = [
             (track.name, generator.bottleneck(track.seconds)) for track in self.tracks if track.traffic is not None

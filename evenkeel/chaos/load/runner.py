@@ -1,8 +1,4 @@
-"""Runs a load scenario within a block and in its own namespace, and evaluates it.
-
-A block is the `with` statement that gives an experiment its safety checks and its rollback. The history has all
-measurements of the test, from which the verdict is computed.
-"""
+"""Runs a load scenario within a block and in its own namespace, and evaluates it."""
 
 from __future__ import annotations
 
@@ -89,9 +85,7 @@ def run(name_or_control: str, settings: Settings, variant: str = "", rates: Rate
 def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rates | None) -> tuple[Result, bool]:
     """Run a load test once. Return its result, and whether a lack of CPU on the machine prevented a verdict.
 
-    Invalid arguments raise `UsageError` before anything is changed. The scenario then runs within a block that injects
-    no fault, so that it has the safety checks and the rollback of an experiment. An expected error in the scenario is
-    not raised: it is recorded in the history, which is saved and judged.
+    An expected error in the scenario is not raised: it is recorded in the history, which is saved and judged.
     """
     scenario = catalogue.find_scenario(name_or_control)
     variant = variant or next(iter(scenario.variants))
@@ -199,7 +193,6 @@ def _run_beside_own_traffic(
 
 
 def _create_context(run: ExperimentRun, settings: Settings, variant: str) -> LoadContext:
-    """Return the load context. Unless the user's own service is tested, create a temporary namespace for it."""
     namespace = f"{NAMESPACE_PREFIX}{secrets.token_hex(3)}"
     base_directory = Path(settings.run_directory) if settings.run_directory else state_directory()
     directory = base_directory.absolute() / "loads" / namespace

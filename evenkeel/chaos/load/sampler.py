@@ -30,8 +30,6 @@ METRICS_INTERVAL_S = 1.0
 
 
 class PodSample(msgspec.Struct, frozen=True, kw_only=True):
-    """The state of one pod in a workload sample."""
-
     name: str
     ready: bool
     terminating: bool = msgspec.field(name="leaving")  # it has a deletion timestamp
@@ -44,39 +42,34 @@ class WorkloadSample(msgspec.Struct, frozen=True, kw_only=True):
 
     at: float
     desired_replicas: int | None = msgspec.field(default=None, name="wanted")  # spec.replicas
-    # the autoscaler's desiredReplicas; None without one
+    # The autoscaler's desiredReplicas, or None without an autoscaler.
     hpa_desired_replicas: int | None = msgspec.field(default=None, name="decided")
     generation: int = 0
     rollout_complete: bool = msgspec.field(default=False, name="settled")  # no rollout is in progress
     pods: tuple[PodSample, ...] = ()
-    # desired replicas of each ReplicaSet, by pod-template-hash
+    # The desired replicas of each ReplicaSet, by pod-template-hash.
     replicas_by_revision: Mapping[str, int] | None = msgspec.field(default=None, name="asked")
-    # ready endpoints of its Service; None if they were not read
+    # The ready endpoints of its Service, or None if they were not read.
     ready_endpoints: frozenset[str] | None = msgspec.field(default=None, name="serving")
     read_error: str = msgspec.field(default="", name="trouble")
 
     @property
     def ready(self) -> int:
-        """Return the number of Ready pods."""
         return sum(pod.ready for pod in self.pods)
 
     @property
     def total(self) -> int:
-        """Return the number of pods that are not terminating and not about to be scaled down."""
         return pods_counted_for_surge(
             Counter(pod.revision for pod in self.pods if not pod.terminating), self.replicas_by_revision or {}
         )
 
     @property
     def cpu(self) -> float | None:
-        """Return the CPU cores that all pods use together, or None without metrics."""
         known = [pod.cpu for pod in self.pods if pod.cpu is not None]
         return sum(known) if known else None
 
 
 class SampledDeployment(msgspec.Struct, frozen=True, kw_only=True):
-    """A Deployment to sample, and which related objects to read with it."""
-
     namespace: str
     deployment: str
     scaler: str = ""  # its HorizontalPodAutoscaler
@@ -87,23 +80,17 @@ class SampledDeployment(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def deployment_path(self) -> str:
-        """The API path of the Deployment."""
         return resource_path("apps/v1/deployments", self.namespace, self.deployment)
 
     @property
     def scaler_path(self) -> str:
-        """The API path of its HorizontalPodAutoscaler."""
         return resource_path("autoscaling/v2/horizontalpodautoscalers", self.namespace, self.scaler)
 
 
 def sample_workload(
     rest: Rest, workload: SampledDeployment, cores: Mapping[str, float] | None = None
 ) -> WorkloadSample:
-    """Read the Deployment's current state. `cores` is the CPU use by pod name.
-
-    Raises:
-        RestError: An API request failed.
-    """
+    """`cores` is the CPU use by pod name. Raises `RestError`."""
     at = clock.now()
     namespace = workload.namespace
     deployment = rest.get(workload.deployment_path, Deployment, timeout_s=REQUEST_TIMEOUT_S)
@@ -143,8 +130,6 @@ def sample_workload(
 
 
 class Sampler:
-    """A background thread that samples a workload every `interval_s` seconds until it is stopped."""
-
     def __init__(self, rest: Rest, workload: SampledDeployment, interval_s: float) -> None:
         self.workload = workload
         self.samples: list[WorkloadSample] = []
@@ -155,12 +140,10 @@ class Sampler:
         self._thread.start()
 
     def stop(self) -> None:
-        """Stop sampling, and wait up to 10 s for the thread to end."""
         self._stopped.set()
         self._thread.join(10)
 
     def _watch(self) -> None:
-        """Append a sample at each interval until the sampler is stopped. A failed read gives a sample with an error."""
         due = clock.now()
         metrics_read_at = 0.0
         cores = dict[str, float]()
@@ -178,7 +161,6 @@ class Sampler:
             clock.wait(self._stopped, due - clock.now())
 
     def _read_cpu_usage(self) -> dict[str, float]:
-        """Return the CPU cores in use by pod name, or an empty dict if the metrics API gives no usable response."""
         path = resource_path("metrics.k8s.io/v1beta1/pods", self.workload.namespace)
         try:
             pod_metrics: dict[str, Any] = self._rest.get(path, dict, timeout_s=REQUEST_TIMEOUT_S)

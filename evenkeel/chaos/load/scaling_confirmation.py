@@ -38,15 +38,11 @@ NOT_CONFIRMED = "no Prometheus with kube-state-metrics or the kubelets' probe me
 
 
 def wait_for_removed_pods(context: LoadContext, service: SampledDeployment) -> None:
-    """Wait until the removed pods have been gone for long enough that Prometheus no longer counts them.
-
-    Prometheus counts a removed pod as Ready until the pod has missed several readiness probes.
-    """
+    """Prometheus counts a removed pod as Ready until the pod has missed several readiness probes."""
     samples = context.samplers[service.deployment].samples
     lag_s = SCRAPE_LAG_S + FAILURE_THRESHOLD * context.scaling.readiness_period_s
 
     def are_forgotten() -> bool:
-        # No sample of the last `lag_s` seconds may have more pods than the Deployment wants now.
         recent = [sample for sample in samples if sample.at >= clock.now() - lag_s and not sample.read_error]
         return all(len(sample.pods) <= (recent[-1].desired_replicas or 0) for sample in recent)
 
@@ -103,11 +99,9 @@ def _ready_pods(prometheus: Prometheus, facts: own_series.ClusterFacts, begin: f
 
 
 def evaluate(recording: LoadRecording, evaluation: Evaluation, direction: Literal["up", "down"]) -> None:
-    """Add the figure of the Ready pods that Prometheus saw added or removed.
+    """Add a figure that requires Prometheus to have seen at least one Ready pod added or removed.
 
-    A figure is a measured value with its limit. This one requires a change of at least one pod: from the start of the
-    peak to the highest count for "up", and from the highest count to the last for "down". Without data the figure only
-    informs, but it is `unknown` if the user named a Prometheus that could not be queried.
+    Without data the figure only informs, but it is `unknown` if the user named a Prometheus that could not be queried.
     """
     name = f"prometheus-{direction}"
     pods = recording.ready_in_prometheus

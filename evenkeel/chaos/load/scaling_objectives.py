@@ -56,7 +56,6 @@ class ScalingSettings(msgspec.Struct, frozen=True, kw_only=True):
     down: ScalingRules = ScalingRules()
 
     def until_decision(self, rules: ScalingRules, steps: int = 1) -> Waits:
-        """Return the waits from a change of the load until the autoscaler has changed the replicas `steps` times."""
         resolution_s = self.metric_resolution_s or METRICS_DELAY_S
         sync_period_s = self.sync_period_s or Timings.autoscaler_period_s
         return {
@@ -68,27 +67,19 @@ class ScalingSettings(msgspec.Struct, frozen=True, kw_only=True):
         }
 
     def until_ready(self, steps: int = 1) -> Waits:
-        """Return the waits from a rise of the load until the pods that `steps` scaling steps add are Ready."""
         start = {"container start": CONTAINER_START_S, "probes": self.probe_delay_s}
         return {**self.until_decision(self.up, steps), **start}
 
 
 def total_s(waits: Waits) -> float:
-    """Return the objective that the waits add up to, in seconds."""
     return sum(waits.values())
 
 
 def describe_sum(waits: Waits) -> str:
-    """Return a text such as "the objective is sync period 15 s + probes 10 s"."""
     return "the objective is " + " + ".join(f"{step} {seconds:g} s" for step, seconds in waits.items() if seconds)
 
 
 def read_settings(rest: Rest, workload: SampledDeployment) -> ScalingSettings:
-    """Return the settings for a Deployment and its autoscaler, with the flags that the cluster shows.
-
-    Raises:
-        RestError: The Deployment or its autoscaler can't be read.
-    """
     scaler = rest.get(workload.scaler_path, HorizontalPodAutoscaler)
     pod = rest.get(workload.deployment_path, Deployment).spec.template.spec
     controllers = _controller_managers(rest)
@@ -106,13 +97,11 @@ def read_settings(rest: Rest, workload: SampledDeployment) -> ScalingSettings:
 
 
 def _probe_delay_s(container: Container) -> float:
-    """Return how long the probes may take to notice a container that serves at once."""
     probes = filter(None, (container.startup_probe, container.readiness_probe))
     return sum(probe.initial_delay_seconds + period_s(probe) * probe.success_threshold for probe in probes)
 
 
 def _rules(scaler: HorizontalPodAutoscaler, direction: str, default_window_s: int) -> ScalingRules:
-    """Return the autoscaler's waits for one `direction`, which is "scaleUp" or "scaleDown"."""
     rules = mapping(scaler.spec.behavior, direction)
     periods = [integer(policy, "periodSeconds") for policy in mappings(rules, "policies")]
     window_s = integer(rules, "stabilizationWindowSeconds", default_window_s)
@@ -134,8 +123,5 @@ def _metrics_servers(rest: Rest) -> list[Pod]:
 
 
 def _flag_s(pods: list[Pod], name: str, default_s: float) -> float | None:
-    """Return the longest duration in seconds that the flag `name` has in these pods, or None if there are no pods.
-
-    A pod that does not set the flag counts with `default_s`.
-    """
+    """Return the longest duration in seconds that the flag `name` has in these pods, or None if there are no pods."""
     return max((duration_s(flags(pod).get(name, "")) or default_s for pod in pods), default=None)

@@ -23,8 +23,6 @@ USER_VARIANTS = (OWN_SERVICE_VARIANT, PROBES_VARIANT)
 
 
 class LoadScenario(ABC):
-    """A stateless load test. One scenario may provide the figures of several controls."""
-
     name: ClassVar[str]
     title: ClassVar[str]
     controls: ClassVar[tuple[str, ...]]

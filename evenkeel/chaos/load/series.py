@@ -13,7 +13,6 @@ from evenkeel.chaos.load.seconds import TrafficStats
 
 
 def to_series(track: ServiceRecording, origin: float) -> Series:
-    """Return the time series of one service. Times count from `origin` on the monotonic clock."""
     return Series(
         name=track.name,
         traffic=None if track.traffic is None else msgspec.convert(track.traffic, Traffic, from_attributes=True),
@@ -24,7 +23,6 @@ def to_series(track: ServiceRecording, origin: float) -> Series:
 
 
 def _points(track: ServiceRecording, origin: float) -> list[Point]:
-    """Return one point for each second from the first recorded second to the last, including empty seconds."""
     seconds = {stats.t: stats for stats in track.seconds}
     samples = {math.floor(sample.at): sample for sample in track.samples_between()}  # the last one of each second
     recorded_seconds = seconds.keys() | samples.keys()

@@ -141,7 +141,6 @@ class Surge:
         )
 
     def _wait_until_idle(self) -> None:
-        """Wait until the CPU usage is low, the Deployment is at its minimum, and the removed pods are gone."""
         progress.report(f"waiting until {self._service} is idle")
         # A timeout is ignored. If the metrics are missing, the test goes on and shows that the autoscaler does not
         # react.
@@ -164,10 +163,7 @@ class Surge:
         return locust
 
     def _add_users(self, locust: RunningTraffic) -> float | None:
-        """Add users in steps until the load is so high that the autoscaler must act.
-
-        Return the monotonic time of the last step, or None if Locust can't produce that much load.
-        """
+        """Add users in steps until the load is so high that the autoscaler must act."""
         if self._has_scaled():
             raise LoadTestError(f"{self._service} is above its minimum without load; raise its CPU requests")
         users: int | None = self._first_users(locust)
@@ -198,7 +194,6 @@ class Surge:
         return max(2, min(round(rate), MAX_LOCUST_USERS // 4))
 
     def _remaining_users(self, locust: RunningTraffic) -> int:
-        """Return the number of users after the peak, which is low enough for the minimum number of replicas."""
         # This is the usage that the peak load would cause on the minimum number of pods. The users are reduced in
         # proportion, so that about `REMAINING_USAGE` of it is left.
         usage_at_minimum = (self._usage() or 0.0) * self._latest().ready / self._minimum
@@ -223,9 +218,6 @@ class Surge:
         """Keep the peak load until the new pods serve with a normal latency, or until the time for that has run out.
 
         Return the monotonic time at which the peak ends.
-
-        The pods serve if the Deployment has been above its minimum, with all pods Ready, for `SERVING_S`. Meanwhile,
-        this records how much the machine's processes wait for a CPU.
         """
         deadline = peak_start + total_s(self._context.scaling.until_ready(STEPS)) + SERVING_S
         cpu_counters = self._context.cluster.cpu_usage()
@@ -280,11 +272,9 @@ class Surge:
 
     @property
     def _decision_s(self) -> float:
-        """The seconds that the autoscaler may take to react to a higher load."""
         return total_s(self._context.scaling.until_decision(self._context.scaling.up))
 
     def _latest(self) -> WorkloadSample:
-        """Return the latest sample of the Deployment that was read without an error."""
         return next((sample for sample in reversed(self._samples) if not sample.read_error), WorkloadSample(at=0.0))
 
     def _has_scaled(self) -> bool:
@@ -310,7 +300,7 @@ def next_users(users: int, usage: float, generator_cores: float) -> int | None:
     """Return the number of users for the next step, or None if Locust can't add enough users.
 
     `usage` is the CPU usage that `users` have caused, as a multiple of the target. `generator_cores` is the CPU that
-    Locust used for them. The growth aims for `WANTED_USAGE`, and is limited by `MAX_GROWTH` and `MAX_GENERATOR_CORES`.
+    Locust used for them.
     """
     growth = 1 / max(1 / MAX_GROWTH, usage / WANTED_USAGE, generator_cores / MAX_GENERATOR_CORES)
     more = min(MAX_LOCUST_USERS, math.ceil(users * growth))
@@ -318,24 +308,20 @@ def next_users(users: int, usage: float, generator_cores: float) -> int | None:
 
 
 def has_settled(samples: Sequence[WorkloadSample], peak_end: float, minimum: int) -> bool:
-    """Return whether the service has been at its minimum for `SETTLED_S` since the end of the peak."""
     since = samples[-1].at - SETTLED_S
     recent = [sample for sample in samples if sample.at >= since]
     return since >= peak_end and all(sample.desired_replicas == sample.total == minimum for sample in recent)
 
 
 def _wait(condition: Callable[[], bool], within_s: float) -> bool:
-    """Poll `condition` for up to `within_s` seconds, and return whether it became true."""
     return any(condition() for _ in attempts(within_s, POLL_S))
 
 
 def _recent(locust: RunningTraffic) -> TrafficStats:
-    """Return the summed statistics of Locust's last `WARMUP_S` seconds."""
     return sum_stats(locust.seconds()[-WARMUP_S:])
 
 
 def unsupported_reason(scaler: HorizontalPodAutoscaler, pod: PodSpec) -> str:
-    """Return why no requests can drive the autoscaler of such pods, or an empty string."""
     if any(not str(metric.get("type")).endswith("Resource") for metric in scaler.spec.metrics or ()):
         return "it needs a metrics adapter"
     if not dict(cpu_targets(scaler, pod)):

@@ -40,10 +40,7 @@ class TrafficError(Exception):
 
 
 class LoadTraffic(msgspec.Struct, frozen=True, kw_only=True):
-    """The settings of one Locust run: user class, load shape, host and rates.
-
-    `parameters` are further options of the files in loadtests/, without dashes. True stands for a flag.
-    """
+    """`parameters` are further options of the files in loadtests/, without dashes. True stands for a flag."""
 
     user: str = "plain"  # a file of loadtests/users/, without .py
     shape: str = "soak"  # a file of loadtests/shapes/
@@ -63,7 +60,6 @@ class LoadTraffic(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def duration_s(self) -> float:
-        """Return the total duration in seconds, including warm-up and cooldown."""
         return self.warm + self.hold + self.cool
 
     def check(self, allowed_url: str = "") -> None:
@@ -93,7 +89,6 @@ class LoadTraffic(msgspec.Struct, frozen=True, kw_only=True):
         return replace(self, host=redact.address(self.host), parameters={}, locustfile=None)
 
     def arguments(self) -> list[str]:
-        """Return the command-line options of the user class and the shape."""
         of_shape = () if self.shape == STEERED else ("peak", "base", "warm", "hold", "cool")
         options = {name: getattr(self, name) for name in (*of_shape, "per_user")}
         arguments = []
@@ -138,16 +133,10 @@ class RunningTraffic:
 
     @property
     def level(self) -> str:
-        """The current load of `STEERED` traffic, in words."""
         rate = self.users * self.traffic.per_user
         return f"{rate:g} requests a second" if rate else f"{self.users} users of the locustfile"
 
     def wait_started(self) -> None:
-        """Wait until Locust has recorded its first second.
-
-        Raises:
-            TrafficError: Locust exited, or did not start within `IMPORT_TIMEOUT_S`.
-        """
         for _ in attempts(IMPORT_TIMEOUT_S, every_s=0.1):
             if self.seconds():
                 return
@@ -157,7 +146,6 @@ class RunningTraffic:
         raise TrafficError(f"Locust did not start: {self.failure or f'timed out after {IMPORT_TIMEOUT_S:g} s'}")
 
     def wait(self, until: Callable[[], bool] = lambda: False) -> None:
-        """Wait until Locust exits. Stop it when `until` holds, or 60 s after the traffic's duration."""
         for _ in attempts(self.traffic.duration_s + 60, every_s=0.1):
             if self._locust.exit_reason or until():
                 break
@@ -179,11 +167,7 @@ class RunningTraffic:
             self.failure = self.failure or f"a task raised {exceptions[0].description}"
 
     def seconds(self) -> list[TrafficStats]:
-        """Return the statistics of each second recorded so far.
-
-        For the user's own locustfile, a request that exceeded its timeout counts as failed, and the requests that the
-        policy lists under `observe_only` are left out.
-        """
+        """In a locustfile, a request over its timeout counts as failed, and `observe_only` ones are left out."""
         recording = self._locust.recording()
         if (own := self.traffic.locustfile) is not None:
             recording.requests = [
@@ -194,7 +178,6 @@ class RunningTraffic:
         return seconds.summarize(recording, self.traffic.per_user)
 
     def expected_end(self) -> float | None:
-        """Return when the traffic's duration is over or it was stopped, or None if it has not started."""
         statuses = self._locust.recording().statuses
         return min(math.floor(statuses[0].at) + self.traffic.duration_s, self._stopped_at) if statuses else None
 

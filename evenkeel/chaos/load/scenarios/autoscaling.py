@@ -1,7 +1,6 @@
 """ELA-01 and ELA-02: the autoscaler scales a service up under load and down again after it.
 
-A `track` is the recording of its traffic and pods. In the schedule of
-the traffic, `warm`, `hold` and `cool` are the seconds before, at and after the peak rate.
+In the schedule of the traffic, `warm`, `hold` and `cool` are the seconds before, at and after the peak rate.
 """
 
 from __future__ import annotations
@@ -55,8 +54,6 @@ OWN_SERVICE_COOLDOWN_S = 420.0
 
 
 class Autoscaling(LoadScenario):
-    """A scenario that sends CPU-heavy requests at a low rate, then at a peak rate, then at the low rate again."""
-
     name = "autoscaling"
     title = "A service scales up under CPU load and down after it"
     controls = ("ELA-01", "ELA-02")
@@ -87,7 +84,6 @@ class Autoscaling(LoadScenario):
 
 
 def _surge(context: LoadContext) -> tuple[SampledDeployment, float]:
-    """Drive the user's autoscaler with as much load as it takes. Return its Deployment and the start of the peak."""
     if context.settings.applications[0].kind != "Deployment":
         raise NotApplicableError(ONLY_DEPLOYMENTS)
     service = _watch_own_service(context)
@@ -96,10 +92,6 @@ def _surge(context: LoadContext) -> tuple[SampledDeployment, float]:
 
 
 def _follow_schedule(context: LoadContext) -> tuple[SampledDeployment, float]:
-    """Send load at fixed rates until the service has scaled down again, or until the schedule ends.
-
-    Return the Deployment and the monotonic time at which the peak began.
-    """
     service, locust = _start(context)
     traffic = locust.traffic
     context.values["hold_s"] = traffic.hold
@@ -119,7 +111,6 @@ def _follow_schedule(context: LoadContext) -> tuple[SampledDeployment, float]:
 
 
 def _start(context: LoadContext) -> tuple[SampledDeployment, RunningTraffic]:
-    """Deploy or find the service, and start its traffic. Return the Deployment and the running Locust."""
     if context.variant == OWN_SERVICE_VARIANT:
         service, traffic = _watch_own_service(context), _traffic_to(context.settings.app_url)
     else:
@@ -169,7 +160,6 @@ def _deploy_service(context: LoadContext) -> tuple[SampledDeployment, LoadTraffi
 
 
 def _wait_until_idle(context: LoadContext, service: SampledDeployment, target_cores: float) -> None:
-    """Wait until the metrics no longer show the pods' start, which the autoscaler would take for load."""
     samples = context.samplers[service.deployment].samples
 
     def is_idle() -> bool:
@@ -182,9 +172,7 @@ def _wait_until_idle(context: LoadContext, service: SampledDeployment, target_co
 def _evaluate_scale_up(recording: LoadRecording, peak_end: float, sizes: list[int], evaluation: Evaluation) -> None:
     """Add the figures of scaling up, between the start and the end of the peak load.
 
-    A figure is a measured value with its limit. Four of them are times from the start of the peak: until the autoscaler
-    decides, the first new pod is Ready, all pods are Ready, and the latency is within its target. The others count
-    failed requests and surplus pods. `sizes` has the desired number of replicas in each sample of the peak.
+    `sizes` has the desired number of replicas in each sample of the peak.
     """
     track = recording.service
     scaling = recording.scaling
@@ -219,13 +207,12 @@ def _evaluate_scale_up(recording: LoadRecording, peak_end: float, sizes: list[in
 def _evaluate_scale_down(recording: LoadRecording, peak_end: float, peak_size: int, evaluation: Evaluation) -> None:
     """Add the figures of scaling down from `peak_size` replicas, after the end of the peak load.
 
-    A figure is a measured value with its limit. The service must return to its minimum in time, without too many failed
-    requests, and without growing again. The sample service must also wait for its stabilization window first. If the
-    test has shortened that window to save time, the skipped seconds are added to the measured time.
+    The service must return to its minimum in time, without too many failed requests, and without growing again. The
+    sample service must also wait for its stabilization window first. If the test has shortened that window to save
+    time, the skipped seconds are added to the measured time.
     """
     track = recording.service
     peak_start, ended = recording.span
-    # "least" is the autoscaler's `minReplicas`. It is recorded only for the user's own service.
     min_replicas = int(recording.values.get("least", MIN_REPLICAS))
     if peak_size <= min_replicas:
         evaluation.add_figure("shrunk", "it did not scale up, so it could not scale down", None, 0)
@@ -264,8 +251,7 @@ def _waive_accepted_errors(
 ) -> None:
     """Waive the figure that was added last if weaknesses that the policy accepts explain all its failed requests.
 
-    The weaknesses are pods that become Ready too early, and pods that cut off requests at shutdown. Such a weakness
-    explains the failures around the time at which a pod became Ready or was removed.
+    The weaknesses are pods that become Ready too early, and pods that cut off requests at shutdown.
     """
     track = recording.service
     steps = list(pairwise(track.samples_between(recording.span[0])))
@@ -319,7 +305,6 @@ def _watch_own_service(context: LoadContext) -> SampledDeployment:
 
 
 def _traffic_to(address: str) -> LoadTraffic:
-    """Return the traffic with a fixed schedule for the user's own service at the URL `address`."""
     url = urlsplit(address)
     return LoadTraffic(
         shape="step",

@@ -17,8 +17,6 @@ REQUESTS_PER_S = 100.0
 
 
 class ManualScaling(LoadScenario):
-    """A scenario that scales a Deployment from 2 to 5 replicas and back under load."""
-
     name = "manual-scaling"
     title = "A service is scaled up and down by hand under load"
     controls = ("ELA-05",)

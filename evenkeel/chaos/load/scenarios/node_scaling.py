@@ -25,8 +25,6 @@ AUTOSCALER_PATHS = (
 
 
 class NodeScaling(LoadScenario):
-    """A scenario that creates one more pod than the nodes can hold, and waits until it is Ready."""
-
     name = "node-scaling"
     title = "A node is added for a pod that fits on no other"
     controls = ("ELA-09",)
@@ -64,13 +62,11 @@ class NodeScaling(LoadScenario):
 
 
 def _workers(rest: Rest) -> list[Node]:
-    """Return the Ready, schedulable worker nodes."""
     nodes = rest.items("/api/v1/nodes", Node)
     return [node for node in nodes if node.ready and not node.control_plane and not node.spec.unschedulable]
 
 
 def _has_unschedulable_pod(context: LoadContext) -> bool:
-    """Return whether the scheduler has marked a pod of the load test as unschedulable."""
     pods: dict[str, Any] = context.rest.get(resource_path("pods", context.namespace), dict)
     conditions = [condition for pod in pods["items"] for condition in pod["status"].get("conditions", ())]
     return any(condition.get("reason") == "Unschedulable" for condition in conditions)

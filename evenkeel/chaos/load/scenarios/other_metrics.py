@@ -23,8 +23,6 @@ SCALE_DOWN_TIMEOUT_S = 75.0
 
 
 class NonCpuAutoscaling(LoadScenario):
-    """A scenario that scales one pod up by a metric other than CPU, and back down after the load."""
-
     name = "other-metrics"
     title = "A service scales by memory, or by requests that Prometheus counts"
     controls = ("ELA-03",)
@@ -87,7 +85,6 @@ class NonCpuAutoscaling(LoadScenario):
 
 
 def _watch_until_ready(context: LoadContext, service: str) -> SampledDeployment:
-    """Start sampling the service, and wait until it has one Ready pod."""
     workload = context.workload(service, scaler=service)
     context.watch(workload)
     context.wait_ready(workload, 1)
@@ -95,7 +92,6 @@ def _watch_until_ready(context: LoadContext, service: str) -> SampledDeployment:
 
 
 def _consume_memory(context: LoadContext) -> None:
-    """Make the only pod allocate memory for `MEMORY_LOAD_DURATION_S` seconds, and wait until it releases it."""
     pool = urllib3.PoolManager(retries=False, timeout=2.0)
     url = f"{context.node_port_url()}/ConsumeMem?megabytes={MEMORY_LOAD_MB}&durationSec={MEMORY_LOAD_DURATION_S}"
     context.wait("the pod accepts the request to use memory", lambda: pool.request("POST", url).status == 200, 20, 0.5)

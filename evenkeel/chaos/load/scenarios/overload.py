@@ -35,8 +35,6 @@ REPLICAS = 2
 
 
 class Overload(LoadScenario):
-    """A scenario that adds a flood of bulk requests and a failing backend to a steady rate of core requests."""
-
     name = "overload"
     title = "Bulk requests overload a service while core requests go on"
     controls = ("ELA-08",)
@@ -78,8 +76,7 @@ class Overload(LoadScenario):
         start, end = recording.span
         bulk = recording.track(BULK_TRAFFIC_NAME).stats_between()
         fragile = recording.track(FRAGILE_TRAFFIC_NAME).stats_between()
-        # Count the refusals of each traffic. For the failing backend, a refusal means that the circuit breaker was
-        # open.
+        # For the failing backend, a refusal means that the circuit breaker was open.
         refused, short_circuited = (
             stats.statuses.get(429, 0) + stats.statuses.get(503, 0) for stats in (bulk, fragile)
         )
@@ -121,7 +118,6 @@ def flood_rate(pod_cores: float, machine_cores: float, baseline: Sequence[Traffi
 
 
 def gateway_variables(variant: str) -> dict[str, str]:
-    """Return the manifest variables of a variant's gateway: its image, its configuration option and file."""
     image = variant.partition("-")[0]
     option, suffix = {"haproxy": ("-f", "cfg"), "envoy": ("-c", "yaml")}[image]
     return {"gateway": str(TEMPLATE_VARIABLES[image]), "option": option, "config": f"{variant}.{suffix}"}

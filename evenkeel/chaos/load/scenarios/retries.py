@@ -24,8 +24,6 @@ NODE_OFF_S = 20.0
 
 
 class Retries(LoadScenario):
-    """A scenario that kills pods of a service and its gateway, and then a worker node, while clients retry orders."""
-
     name = "retries"
     title = "Orders with retries while pods, gateway and a node die"
     controls = ("ELA-10",)

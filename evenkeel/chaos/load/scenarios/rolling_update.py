@@ -25,8 +25,6 @@ BAD_VERSIONS = ("bad image", "never ready")
 
 
 class RollingUpdate(LoadScenario):
-    """A scenario that updates three replicas under load, and checks maxUnavailable and maxSurge."""
-
     name = "rolling-update"
     title = "A service is updated under load"
     controls = ("ELA-06",)
@@ -57,7 +55,7 @@ class RollingUpdate(LoadScenario):
             clock.sleep(1.0)
             _complete_rollout(context, sampled_service, "overlapping: update to version 4", _version_patch("4"))
             container = deployment["spec"]["template"]["spec"]["containers"][0]
-            # netexec returns 404 for no path, so the probe uses a closed port
+            # netexec returns 404 for no path, so the probe uses a closed port.
             unready = {**container, "readinessProbe": {"tcpSocket": {"port": 9}, "periodSeconds": 1}}
             for description, bad in zip(BAD_VERSIONS, ({**container, "image": MISSING_IMAGE}, unready), strict=True):
                 _start_rollout(context, sampled_service, description, _container_patch(bad))
@@ -101,7 +99,6 @@ def _complete_rollout(
 
 
 def _version_patch(text: str) -> dict[str, Any]:
-    """Return a patch that changes only a pod annotation, as `kubectl rollout restart` does."""
     return {"spec": {"template": {"metadata": {"annotations": {"evenkeel.dev/version": text}}}}}
 
 
@@ -112,7 +109,6 @@ def _container_patch(container: dict[str, Any]) -> dict[str, Any]:
 def _evaluate_bad_version(
     track: ServiceRecording, version: str, start: float, end: float, evaluation: Evaluation
 ) -> None:
-    """Add a figure for the pods of a bad version that became endpoints of the Service; none may."""
     samples = [sample for sample in track.samples_between(start, end) if sample.ready_endpoints is not None]
     before = {pod.name for sample in track.samples_between(start - 1.0, start) for pod in sample.pods}
     new = {pod.name for sample in samples for pod in sample.pods} - before

@@ -15,8 +15,6 @@ PEAK_DURATION_S = 12.0
 
 
 class ScaleToZero(LoadScenario):
-    """A scenario in which KEDA scales an idle service to zero, up for incoming requests, and back to zero."""
-
     name = "scale-to-zero"
     title = "A request wakes a service that was scaled to zero"
     controls = ("ELA-07",)

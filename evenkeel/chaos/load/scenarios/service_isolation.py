@@ -19,8 +19,6 @@ NEIGHBOUR_RATE = 30.0
 
 
 class ServiceIsolation(LoadScenario):
-    """A scenario that scales and updates one of two services while both receive traffic."""
-
     name = "apart"
     title = "Scaling and updating one service leaves its neighbour alone"
     controls = ("ELA-11",)

@@ -17,8 +17,6 @@ SETTLE_S = 4.0
 
 
 class ThroughputScaling(LoadScenario):
-    """A scenario that saturates CPU-limited pods, and compares the throughput of N replicas with that of 2N."""
-
     name = "twice-the-pods"
     title = "Twice the pods serve twice as many requests"
     controls = ("ELA-04",)
@@ -80,7 +78,6 @@ class ThroughputScaling(LoadScenario):
 
 
 def _measure(context: LoadContext, size: str, description: str) -> None:
-    """Let the load settle, and then record the start and the end of a measurement under the name `size`."""
     clock.sleep(SETTLE_S)
     context.values[f"{size}_from"] = context.mark("acted", f"measuring {description}")
     clock.sleep(MEASUREMENT_S)
@@ -88,7 +85,6 @@ def _measure(context: LoadContext, size: str, description: str) -> None:
 
 
 def _throughput(recording: LoadRecording, size: str) -> float:
-    """Return the successful requests per second during the whole seconds of a measurement."""
     start = recording.values[f"{size}_from"]
     end = recording.values[f"{size}_to"]
     successes = [second.ok for second in recording.service.seconds if second.t >= start and second.t + 1 <= end]
