@@ -147,10 +147,7 @@ def _describe(found: Mapping[str, Sequence[int]], writes: Mapping[int, Call], cl
 
 
 def _check_registers(operations: Sequence[RegisterOperation], clock: WallClock) -> tuple[list[str], list[str]]:
-    """Return two lists of messages: a violation of linearizability, and the registers that could not be checked.
-
-    The first list has at most one message, which counts the violations and describes the first.
-    """
+    """Return two lists of messages: a violation of linearizability, and the registers that could not be checked."""
     registers = defaultdict(list)
     for operation in operations:
         registers[operation.register].append(operation)

@@ -1,8 +1,7 @@
-"""Groups what happened in the cluster into disruptions, and finds the ones behind an outage. The functions are pure.
+"""Groups what happened in the cluster into disruptions, and finds the ones behind an outage.
 
-An episode is a period in which a node was out of service. It is `planned` if it began with a cordon. A loss is a Ready
-pod that stopped being Ready. Each began between `began.since` and `began.at`, which are equal if a watch reported it.
-A disruption's `lead_s` is how much earlier it may have begun than the cluster noticed.
+A node's episode and a pod's loss each began between `began.since` and `began.at`, which are equal if a watch reported
+it.
 """
 
 from __future__ import annotations
@@ -34,7 +33,6 @@ class DisruptionKind(StrEnum):
 
     @property
     def scenarios(self) -> list[Scenario]:
-        """The scenarios of the failure matrix that this kind of disruption is a case of, the closest first."""
         if self in (DisruptionKind.DRAIN, DisruptionKind.REPLACEMENT):
             return [Scenario.DRAIN, Scenario.UPGRADE]
         return [
@@ -83,9 +81,8 @@ def find_disruptions(
 ) -> list[ObservedDisruption]:
     """Group the node episodes and pod losses into disruptions, and return them in the order of their start.
 
-    An episode is a period in which a node was out of service, and a loss is a pod that went out of service. Each
-    episode becomes a disruption. A loss belongs to the disruption of its node if that explains it. Otherwise the losses
-    of one rollout form one disruption, and any other loss is a disruption of its own. `detection_s` is how long
+    Each episode becomes a disruption. A loss belongs to the disruption of its node if that explains it. Otherwise the
+    losses of one rollout form one disruption, and any other loss is a disruption of its own. `detection_s` is how long
     Kubernetes may take to notice a failed node.
     """
     by_node: dict[str, list[ObservedDisruption]] = defaultdict(list)
@@ -140,8 +137,6 @@ def _took(episode: NodeEpisode | None, loss: PodLoss) -> bool:
 
 
 class Causes:
-    """Finds the disruptions behind the outages of one service."""
-
     def __init__(self, disruptions: Sequence[ObservedDisruption], service: str, needs: Collection[str]) -> None:
         """Prepare the search for `service`. `needs` are the services that it depends on, directly or indirectly."""
         losses = [(disruption, loss) for disruption in disruptions for loss in disruption.losses]

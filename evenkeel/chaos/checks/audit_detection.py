@@ -14,7 +14,6 @@ _CHECK_PREFIXES = {DURING_FAULT: "seen-by", BEFORE_FAULT: "foreseen-by"}
 
 
 def check_name(control: str, when: str) -> str:
-    """Return a name such as "seen-by-SYS-01"."""
     return f"{_CHECK_PREFIXES[when]}-{control}"
 
 
@@ -33,5 +32,4 @@ def evaluate(outcome: ControlOutcome, about: str, when: str = DURING_FAULT, befo
 
 
 def finding_texts(outcome: ControlOutcome) -> dict[str, str]:
-    """Map the text of each finding to the object that it is about."""
     return {f"{finding.object}: {finding.message}": finding.object for finding in outcome.findings}

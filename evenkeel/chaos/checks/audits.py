@@ -61,8 +61,6 @@ class FindingKey(msgspec.Struct, frozen=True):
 
 
 class AuditSummary(msgspec.Struct, frozen=True, kw_only=True):
-    """The audits' findings on a cluster at one moment."""
-
     findings: frozenset[FindingKey]
     unknown: frozenset[str]  # controls that could not be evaluated
     evaluated: int  # the number of controls that could be evaluated
@@ -78,7 +76,6 @@ class AuditSummary(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def summarize(snapshot: Snapshot, profile: Profile) -> AuditSummary:
-    """Evaluate the audit controls on `snapshot`."""
     values = fixture_values(snapshot, profile)
     outcomes = [verdict.evaluate_control(control, snapshot, values) for control in controls()]
     unknown = {outcome.control.id for outcome in outcomes if outcome.verdict == UNKNOWN}
@@ -103,8 +100,7 @@ def summarize(snapshot: Snapshot, profile: Profile) -> AuditSummary:
 def _dependents(snapshot: Snapshot, profile: Profile) -> dict[str, set[str]] | None:
     """Return, for each pod UID, workload and Service, the objects that a fault on it affects directly.
 
-    A pod affects its workload. A workload affects its pods, Services and PodDisruptionBudgets. A dependency affects its
-    callers. The result is None if the snapshot lacks a kind of object that this needs.
+    The result is None if the snapshot lacks a kind of object that this needs.
     """
     dependents: dict[str, set[str]] = defaultdict(set)
     with suppress(Unreadable):
@@ -125,10 +121,7 @@ def _dependents(snapshot: Snapshot, profile: Profile) -> dict[str, set[str]] | N
 
 
 def _within_blast_radius(before: AuditSummary, after: AuditSummary, hit: Collection[str] | None) -> AuditSummary:
-    """Return `after` with only the findings on the objects in `hit` and on those that depend on them.
-
-    `after` is returned unchanged if `hit` or the dependencies are unknown.
-    """
+    """Return `after` with only the findings on the objects in `hit` and on those that depend on them."""
     if hit is None or before.dependents is None or after.dependents is None:
         return after
     reached = set(hit)
@@ -142,21 +135,14 @@ def _within_blast_radius(before: AuditSummary, after: AuditSummary, hit: Collect
 
 
 def _without_changes(after: AuditSummary, changed: Collection[str]) -> AuditSummary:
-    """Return `after` without the findings that somebody's edit of the `changed` workloads may explain.
-
-    These are the findings on those workloads and on their direct dependents, such as pods, Services and callers, unless
-    they are about a `status` field.
-    """
+    """Return `after` without the findings that somebody's edit of the `changed` workloads may explain."""
     objects = set(changed).union(*((after.dependents or {}).get(workload, ()) for workload in changed))
     kept = (finding for finding in after.findings if finding.object not in objects or finding.path.startswith("status"))
     return msgspec.structs.replace(after, findings=frozenset(kept))
 
 
 def controls() -> list[Control]:
-    """Return the audit controls that need only a snapshot.
-
-    This excludes the control on waivers, which evaluates a whole run.
-    """
+    """Return the audit controls that need only a snapshot, and so not the one on waivers, which needs a whole run."""
     available = {"snapshot", "profile", "expect", *VIEW_FIXTURES}
     all_controls = catalogue.all_controls().values()
     return [
@@ -167,7 +153,6 @@ def controls() -> list[Control]:
 
 
 def _is_in_run_namespace(finding: Finding) -> bool:
-    """Return whether the finding is about the namespace that the run creates and later deletes."""
     return finding.object == f"Namespace {NAMESPACE}" or f" {NAMESPACE}/" in finding.object
 
 
@@ -184,14 +169,12 @@ def _stable_name(subject: Object) -> str:
 
 
 def new_findings(before: AuditSummary, after: AuditSummary) -> list[str]:
-    """Describe the findings that are new in `after`, and the controls that can no longer be evaluated."""
     new = [str(finding) for finding in _added_findings(before, after) if finding.control not in before.unknown]
     unevaluable = sorted(after.unknown - before.unknown)
     return new + [f"{control} could be evaluated before the fault, but not after it" for control in unevaluable]
 
 
 def possibly_older_findings(before: AuditSummary, after: AuditSummary) -> list[str]:
-    """Describe the findings of controls that could not be evaluated in `before`, which may predate the fault."""
     old = [finding for finding in _added_findings(before, after) if finding.control in before.unknown]
     return [
         f"{finding} may be older than the fault: {finding.control} could not be evaluated before it" for finding in old
@@ -199,11 +182,7 @@ def possibly_older_findings(before: AuditSummary, after: AuditSummary) -> list[s
 
 
 def _added_findings(before: AuditSummary, after: AuditSummary) -> list[FindingKey]:
-    """Return the findings that only `after` has, without those that the fault is not to blame for.
-
-    Left out are findings that a new node shares with its pool, findings on pods that were crashing already, and restart
-    counts.
-    """
+    """Return the findings that only `after` has, without those that the fault is not to blame for."""
     added = sorted(
         (finding for finding in after.findings - before.findings if not _inherited(finding, before, after)), key=str
     )

@@ -71,7 +71,6 @@ def measure(
 
 
 def _too_few(baseline: Sequence[Call], sent_during: int, outage: Outage, comparison: Comparison) -> str:
-    """Return why the calls before and during the disruption don't support `comparison`, or an empty string."""
     if errors := describe_failures(baseline):
         return f"it failed already before the disruption ({errors})"
     if outage.failed and not baseline:

@@ -37,11 +37,9 @@ class ProbeSamples(NamedTuple):
 
     @property
     def is_functional(self) -> bool:
-        """Whether the user has defined the request, and the application has really served it."""
         return self.probe.functional and Sent(self.probe, self.samples).is_served
 
     def between(self, start: float, end: float) -> list[Sample]:
-        """Return the samples that were sent from `start` until before `end`."""
         return [sample for sample in self.samples if start <= sample.start < end]
 
 
@@ -82,12 +80,7 @@ def response(all_series: Sequence[ProbeSamples], periods: Periods, *, starved: b
 
 
 def recovery(all_series: Sequence[ProbeSamples], rolled_back: float, *, waited: bool) -> tuple[Recovery, str]:
-    """Return whether the caller's probes succeeded again after the rollback at `rolled_back`, and the evidence.
-
-    The result is `NO` if a probe still kept failing in its last `STILL_FAILING_S` seconds, although the caller was
-    given all the time that it is allowed (`waited`). It is `YES` if there is a functional probe, and every probe
-    succeeded throughout its last `RECOVERED_FOR_S` seconds. Otherwise it is `UNKNOWN`.
-    """
+    """Return whether the caller's probes succeeded again after the rollback at `rolled_back`, and the evidence."""
     probes = [series for series in all_series if series.probe.kind != LONG_TIMEOUT and series.samples]
     if waited:
         for series in probes:
@@ -106,7 +99,6 @@ def recovery(all_series: Sequence[ProbeSamples], rolled_back: float, *, waited: 
 
 
 def _hang(all_series: Sequence[ProbeSamples], periods: Periods) -> str:
-    """Return the evidence that requests got no response within the long timeout, or an empty string."""
     for series in all_series:
         if series.probe.kind != LONG_TIMEOUT:
             continue
@@ -127,11 +119,7 @@ def _hang(all_series: Sequence[ProbeSamples], periods: Periods) -> str:
 
 
 def _failure(all_series: Sequence[ProbeSamples], periods: Periods, *, starved: bool) -> tuple[Response, str]:
-    """Return `FAILS` or `UNKNOWN` with the evidence, judged by the probe with the largest share of failures.
-
-    The result is unknown if there are too few failures, if a starved machine may explain them, or if requests timed out
-    and were not observed for long enough to rule out a hang.
-    """
+    """Return `FAILS` or `UNKNOWN` with the evidence, judged by the probe with the largest share of failures."""
     windows = [(series.probe, series.between(periods.in_place, periods.ended)) for series in all_series]
     counted = [(probe, sent, [sample for sample in sent if not sample.ok]) for probe, sent in windows if sent]
 
@@ -160,13 +148,11 @@ def _failure(all_series: Sequence[ProbeSamples], periods: Periods, *, starved: b
 
 
 def _is_covered(series: ProbeSamples, periods: Periods) -> bool:
-    """Return whether enough of the probe's scheduled requests during the fault have a result."""
     due = (periods.ended - periods.in_place) / series.probe.interval_s
     return len(series.between(periods.in_place, periods.ended)) >= max(1, MIN_COVERAGE * due)
 
 
 def _latency(functional: Sequence[ProbeSamples], periods: Periods) -> tuple[Response, str]:
-    """Return `DEGRADES` if the median latency of a probe grew markedly during the fault, or else `UNAFFECTED`."""
     for series in functional:
         before = [sample.duration_s for sample in series.between(periods.baseline, periods.injected) if sample.ok]
         during = [sample.duration_s for sample in series.between(periods.in_place, periods.released)]

@@ -30,7 +30,6 @@ def evaluate(changes: Sequence[Change], targeted: Collection[str], injected: flo
     A leader that restarted after it lost its Lease does not fail the check. `injected` is the monotonic time of the
     injection.
     """
-    # `NEVER` is infinity, so this is the time of the latest successful poll.
     last_poll = history.last_success(NEVER)
     if history.last_success(injected) is None or last_poll is None or last_poll < injected + CASCADE_WINDOW_S:
         message = (

@@ -84,7 +84,6 @@ def add_outcomes(history: History, policy: Profile, result: Result) -> None:
 
 
 def describe(outcome: DependencyOutcome) -> str:
-    """Return the outcome as one sentence, with its evidence and its remedy."""
     behavior = ", ".join(filter(None, (outcome.strength, outcome.response)))
     remedy = f". To fix: {outcome.remedy}" if outcome.remedy else ""
     return f"{outcome.caller} -> {outcome.dependency}: {behavior}: {outcome.evidence}{remedy}"
@@ -110,12 +109,10 @@ def _contradicted(
 
 
 def _fails_last(request: RequestResult) -> bool:
-    """Return whether requests still failed in the last bucket of the request's timeline."""
     return any(bucket.failed for bucket in request.timeline[-1:])
 
 
 def _series(recordings: Sequence[ProbeRecording], edge: ResolvedEdge) -> list[ProbeSamples]:
-    """Return the samples of each probe that calls the edge's caller, with one series for each prober."""
     return [
         ProbeSamples(probe, conclusive(recording.samples[probe.name]))
         for recording in recordings

@@ -16,7 +16,6 @@ CHECK_NAME = "early-eviction"
 
 
 def checks(history: History) -> list[Check]:
-    """Return a note for the report, if a part of the wait was skipped."""
     skipped_s = history.times.skipped_s
     message = f"the pods were evicted {skipped_s:.0f} s early; the limits of the later steps count those seconds"
     return [Check(name=CHECK_NAME, verdict=PASS, message=message, affects_verdict=False)] if skipped_s else []

@@ -60,12 +60,10 @@ def find_violations(experiments: Sequence[Result], name: str, expect: Expect) ->
 
 
 def outage_subject(result: Result, request: RequestResult) -> str:
-    """Return the object name for a finding about one request of an experiment."""
     return f"Experiment {result.name}, target {request.name}"
 
 
 def check_subject(result: Result, name: str) -> str:
-    """Return the object name for a finding about the checks of this name."""
     return f"Experiment {result.name}, check {name}"
 
 

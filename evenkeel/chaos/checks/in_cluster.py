@@ -1,8 +1,4 @@
-"""Combines the samples of the probe pods into one result for each route to an application.
-
-A *client* is one probe pod, and a *request* is the result of one request that it repeats. A result is *cut short* if
-its outage was not seen to end by itself.
-"""
+"""Combines the samples of the probe pods into one result for each route to an application."""
 
 from __future__ import annotations
 
@@ -22,10 +18,7 @@ _RANKING = (UNKNOWN, PASS, FAIL)  # among the results of several clients, the la
 
 
 def request_results(history: History, policy: Profile) -> list[RequestResult]:
-    """Return the worst result for each request among all clients.
-
-    Clients on a node that the fault affected are ignored: their own isolation is not an outage of the service.
-    """
+    """Clients on a node that the fault affected are ignored: their own isolation is not an outage of the service."""
     by_name: dict[str, list[RequestResult]] = {}
     for client in history.probes.pods:
         if client.was_hit:
@@ -36,10 +29,7 @@ def request_results(history: History, policy: Profile) -> list[RequestResult]:
 
 
 def checks(history: History, policy: Profile, of_probes: OfProbes) -> list[Check]:
-    """Evaluate a fault's check on the probes of each client, and return the worst result for each check's name.
-
-    As in `request_results`, clients on an affected node are ignored, and a client that could not measure ranks last.
-    """
+    """Evaluate a fault's check on the probes of each client, and return the worst result for each check's name."""
     by_name: dict[str, list[Check]] = {}
     for client in history.probes.pods:
         if client.was_hit:
@@ -73,9 +63,8 @@ def worst_result(results: Sequence[RequestResult]) -> RequestResult:
 def coverage_checks(probes: RecordedProbes) -> list[Check]:
     """Return a list with one informational check on the probe pods, or an empty list if there is nothing to say.
 
-    The message has each pod's node, log status and clock error. The check passes if nothing was left unprobed, and at
-    least one pod has a complete log and was not hit by the fault. It does not affect the verdict, because a request
-    that was not measured is already `unknown`.
+    The check passes if nothing was left unprobed, and at least one pod has a complete log and was not hit by the fault.
+    It does not affect the verdict, because a request that was not measured is already `unknown`.
     """
     if not probes.pods and not probes.unprobed_reasons:
         return []

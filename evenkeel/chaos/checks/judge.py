@@ -43,17 +43,11 @@ from evenkeel.chaos.result import NOT_APPLICABLE, Check, RequestResult, Result, 
 
 
 def judge(history: History, policy: Profile, others: Sequence[RequestResult] = ()) -> Conclusion:
-    """Judge the recorded `history` of one fault by `policy`, and return the conclusion.
+    """Judge the recorded `history` of one fault by `policy`.
 
-    The conclusion has two parts. The *result* has the measurements that reports show. Among them is one `RequestResult`
-    for each repeated request, with its failures and outages. The *record* has the facts from which `verdict.decide`
-    later derives the verdict.
-
-    If Evenkeel's own probes ran during the fault, their outages are compared with the policy's limits and go into the
-    record. Otherwise no outage limit applies.
-
-    Two more kinds of requests are shown in the result, but are never compared with a limit here: the calls of a pytest
-    test, which the test's assertions judge, and `others`, which `evenkeel prove` has measured and judges itself.
+    Outage limits apply only if Evenkeel's own probes ran during the fault. Two more kinds of requests are shown, but
+    never compared with a limit here: the calls of a pytest test, which its assertions judge, and `others`, which
+    `evenkeel prove` has measured and judges itself.
     """
     shown_only = [*others, *_calls_of_test(history)]
     if _has_probes(history):
@@ -80,7 +74,6 @@ def judge(history: History, policy: Profile, others: Sequence[RequestResult] = (
 
 
 def _has_probes(history: History) -> bool:
-    """Return whether Evenkeel's own probes measured the fault. A test can inject a fault without them."""
     return history.probes.since != NEVER
 
 
@@ -102,7 +95,6 @@ def _record_with_measurements(history: History, result: Result) -> ExperimentRec
 
 
 def _services(history: History, policy: Profile) -> list[ServiceResult]:
-    """Return for each service whether it was tested, and whether `policy` allows it to stay untested."""
     return [
         replace(service, accepted=policy.accepts_untested(service.name, f"{app.namespace}/{app.name}"))
         for app, service in history.services
@@ -110,7 +102,6 @@ def _services(history: History, policy: Profile) -> list[ServiceResult]:
 
 
 def _without_limits(history: History, policy: Profile, shown: Sequence[RequestResult]) -> Result:
-    """Return the result of a fault that Evenkeel's own probes did not measure, to which no outage limit applies."""
     corroboration, checks = corroborate(history.metrics, policy.corroboration.errors, shown)
     if history.objectives:
         checks += objectives.checks(policy.objectives, history.objectives)
@@ -127,7 +118,6 @@ def _without_limits(history: History, policy: Profile, shown: Sequence[RequestRe
 
 
 def _calls_of_test(history: History) -> Iterator[RequestResult]:
-    """Yield a result without a limit for each named call of the test's clients. Error messages are removed."""
     injected, timestamp = history.times.injected, history.clock.format_timestamp
     for client in (saved.history for saved in history.clients):
         period = call_results.Period(start=client.start, end=client.end, injected=injected, format_timestamp=timestamp)
@@ -137,11 +127,6 @@ def _calls_of_test(history: History) -> Iterator[RequestResult]:
 
 
 def _measure(history: History, policy: Profile) -> Result:
-    """Return the result of a fault that Evenkeel's own probes have measured.
-
-    It has the outages of each probe and of each Locust request, all checks, the phases of the recovery and the changes
-    of leaders. If other work took the machine's CPUs, the missed time limits that this explains become unknown.
-    """
     cluster, injected = history.cluster, history.times.injected
     locust_results, locust_checks = _locust(history, policy)
     request_results = [
@@ -190,7 +175,6 @@ def _probes(history: History, policy: Profile) -> list[RequestResult]:
 
 
 def _locust(history: History, policy: Profile) -> tuple[list[RequestResult], list[Check]]:
-    """Return the results of the locustfile's requests and the check on Locust itself. Both are empty without Locust."""
     if history.locust is None:
         return [], []
     period = call_results.Period(
@@ -207,7 +191,6 @@ def _locust(history: History, policy: Profile) -> tuple[list[RequestResult], lis
 
 
 def _writes(history: History) -> Iterator[Check]:
-    """Yield the checks that no acknowledged write was lost, for the `--data` store and for the Kubernetes API."""
     if history.data_writes is not None:
         yield acknowledged_writes.of_data(history.data_writes, history.times, history.clock)
     if history.api_writes is not None:
@@ -216,13 +199,11 @@ def _writes(history: History) -> Iterator[Check]:
 
 
 def _declared_checks(history: History) -> Sequence[FaultCheck]:
-    """Return the checks that the experiment's fault declares in the catalogue."""
     fault = all_faults().get(history.experiment.fault)
     return () if fault is None else fault.checks  # a fault from a user's file is not in the catalogue
 
 
 def _fault_checks(history: History, policy: Profile) -> Iterator[Check]:
-    """Yield those of the fault's declared checks that are evaluated on the history: of leaders and of probes."""
     cluster, times, outside = history.cluster, history.times, history.probes.outside
     for check in _declared_checks(history):
         if isinstance(check, SingleLeader):
@@ -240,11 +221,7 @@ def _fault_checks(history: History, policy: Profile) -> Iterator[Check]:
 
 
 def _ends_of_outages(history: History, request_results: Sequence[RequestResult]) -> Iterator[RecoveryStep]:
-    """Yield a recovery step for the end of each request's longest outage.
-
-    An outage is skipped if it was not seen to end by itself (`cut_short`), or if its end coincides with that of a gap
-    in the probes during a run that lost its access to the cluster.
-    """
+    """Yield a recovery step for the end of each request's longest outage."""
     for request in request_results:
         if request.cut_short or not request.outage_windows:
             continue
@@ -258,7 +235,6 @@ def _ends_of_outages(history: History, request_results: Sequence[RequestResult])
 
 
 def _unsent_probes(history: History, result: Result) -> Iterator[str]:
-    """Yield a problem if required probes have no result, because the fault hit the node of every probe pod."""
     measured = {request.name for request in result.targets}
     missing = [probe.name for probe in history.probes.required if probe.name not in measured]
     if missing and history.probes.outside is not None:
@@ -290,10 +266,7 @@ def _unrecorded(history: History, policy: Profile) -> Iterator[str]:
 
 
 def _unmeasured(history: History, result: Result) -> tuple[str, ...]:
-    """Return the applications that got no request with a limit.
-
-    The locustfile's requests count for the experiment's first application.
-    """
+    """The locustfile's requests count for the experiment's first application."""
     limited = [request for request in result.targets if request.requests and request.budget_s is not None]
     reached = {result.application if request.kind == TRAFFIC_KIND else request.application for request in limited}
     return tuple(str(app) for app in history.applications if str(app) not in reached)

@@ -46,7 +46,6 @@ def find_violation(operations: Sequence[RegisterOperation], max_steps: int = MAX
 
 
 def describe_violation(operation: RegisterOperation) -> str:
-    """Describe an operation that `find_violation` has returned."""
     value = "nothing" if operation.value is None else operation.value
     if operation.kind == "read":
         return f"a client read {value}, but by then it had another value"
@@ -99,7 +98,6 @@ def _search(operations: Sequence[RegisterOperation], max_steps: int) -> Register
 
 
 def _apply(operation: RegisterOperation, value: int | None) -> tuple[bool, int | None]:
-    """Return whether the operation's result is consistent with the register's value, and the value afterwards."""
     if operation.kind == "read":
         return operation.value == value, value
     if operation.kind == "write":

@@ -70,7 +70,6 @@ def evaluate(
 def _problems(
     locust: LocustRun, statuses: Sequence[Status], evaluated: Mapping[str, Sequence[Call]], limit_s: float | None
 ) -> list[str]:
-    """Return the reasons why failures may have gone unnoticed."""
     recording = locust.recording
     problems = [reason] if (reason := locust.early_end or recording.error) else []
     if not statuses:

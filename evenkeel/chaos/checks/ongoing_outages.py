@@ -29,10 +29,7 @@ class LimitedCalls(NamedTuple):
 
 
 def describe_total(client: LimitedCalls, injected: float) -> str:
-    """Describe a total outage that still goes on and is clearly over its limit, or return an empty string.
-
-    A request that did not work at the monotonic time `injected` does not count.
-    """
+    """Describe a total outage that goes on and is clearly over its limit, if the request worked before `injected`."""
     if client.limit_s is None:
         return ""
     latest_first = sorted(client.calls, key=lambda call: call.due, reverse=True)
@@ -46,7 +43,6 @@ def describe_total(client: LimitedCalls, injected: float) -> str:
 
 
 def describe(name: str, outage: Outage, limit_s: float) -> str:
-    """Describe the outage of a client if it has lasted longer than `limit_s` seconds, or return an empty string."""
     if outage.longest > limit_s:
         return f"{name} has been out for {outage.longest:.1f} s"
     if (partial := outage.partial()).length > limit_s:

@@ -17,8 +17,6 @@ SPARSE_BURSTS = 3  # fewer than it takes to prove a partial outage
 
 
 class Comparison(Enum):
-    """How an outage compares with its limit."""
-
     WITHIN = auto()
     OVER = auto()
     FAILED_WITHOUT_LIMIT = auto()
@@ -50,10 +48,7 @@ def compare(outage: Outage, limit_s: float | None, *, cut_short: bool = False) -
 
 
 def with_new_limits(row: Row, names: ServiceNames | None, old: Profile, new: Profile) -> Row:
-    """Return a row of the failure matrix with the limits of the policy `new` instead of those of `old`.
-
-    A cell for which both policies give the same limit keeps the limit that it has.
-    """
+    """A cell for which both policies give the same limit keeps the limit that it has."""
 
     def class_in(policy: Profile) -> ServiceClass:
         return ServiceClass(row.tier, row.probed_as) if names is None else names.classify(policy)

@@ -1,4 +1,4 @@
-"""Computes each request's outages and latencies from the prober's samples."""
+"""Computes each probe's outages and latencies from the prober's samples."""
 
 from __future__ import annotations
 
@@ -34,10 +34,10 @@ ONGOING_OUTAGE_TOLERANCE_S = 1.0
 
 
 def request_results(history: History, policy: Profile, recording: ProbeRecording) -> list[RequestResult]:
-    """Return the result for each request, from the start of the baseline until the prober was stopped.
+    """Return the result for each probe, from the start of the baseline until the prober was stopped.
 
-    A request is one request that the prober repeats. No fault affects the *reference* request, so its failure means
-    that the measuring machine had a problem. The failures of other requests at that time do not count.
+    No fault affects the reference probe, so its failure means that the measuring machine had a problem. The failures of
+    other probes at that time do not count.
     """
     since, until = history.probes.since, history.probes.until
     samples = {
@@ -46,7 +46,6 @@ def request_results(history: History, policy: Profile, recording: ProbeRecording
     prober_stalls = find_stalls(samples.values())
 
     def during_outages_of(*kinds: str) -> list[Interval]:
-        """Return the periods in which a request of one of these kinds may have been unavailable."""
         return [
             interval
             for other in recording.probes
@@ -80,7 +79,6 @@ def request_results(history: History, policy: Profile, recording: ProbeRecording
 def _request_result(
     history: History, policy: Profile, probe: Probe, samples: Sequence[Sample], measured: Outage
 ) -> RequestResult:
-    """Return the result for one probe: its outage judged against its limit, its latencies and its timeline."""
     limits, times = history.limits, history.times
     # If the policy limits the share of failed requests for this fault, a separate check judges scattered failures, and
     # they do not also count as a partial outage. That does not apply if a test has set its own outage limit.

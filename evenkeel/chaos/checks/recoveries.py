@@ -1,7 +1,7 @@
 """Check takeovers, replacements and restarts against their time limits, by when the observer first saw them.
 
 If the observer could not read the cluster at the time, the check is unknown, because the step may have happened in
-time. The message then gives the length of the gap and the last error.
+time.
 """
 
 from __future__ import annotations
@@ -40,7 +40,6 @@ def phases(steps: Iterable[RecoveryStep], injected: float, clock: WallClock) -> 
 
 
 def checks(history: History, policy: Profile) -> list[Check]:
-    """Return a check for each step that the recovery requires, such as a takeover."""
     # Only a required step has a `poller`, which names the polls that can show it.
     step_checks = [_check(history, policy, step) for step in history.cluster.steps if step.poller]
     return allow_for_early_end(step_checks) if history.cut_short else step_checks
@@ -49,9 +48,8 @@ def checks(history: History, policy: Profile) -> list[Check]:
 def _check(history: History, policy: Profile, step: RecoveryStep) -> Check:
     """Check one recovery step, such as a leader's takeover, against the policy's time limit.
 
-    To save time, Evenkeel may delete the pods of a failed node before their tolerations end. The seconds that this has
-    skipped are added to the step's duration. A step that the cluster must take by itself is unknown if it came only
-    after the rollback.
+    The seconds that an early eviction has skipped are added to the step's duration. A step that the cluster must take
+    by itself is unknown if it came only after the rollback.
     """
     fault, cluster, times = history.experiment.fault, history.cluster, history.times
     since = times.injected if step.since is None else step.since
@@ -70,9 +68,9 @@ def _check(history: History, policy: Profile, step: RecoveryStep) -> Check:
 
 
 def allow_for_early_end(observed: Iterable[Check]) -> list[Check]:
-    """Return the checks of an observation that was cut short.
+    """A step that was not seen becomes unknown, because it may have come later.
 
-    A step that was not seen becomes unknown, because it may have come later. A step that was seen too late still fails.
+    A step that was seen too late still fails.
     """
     early = "the experiment ended too early to wait for it"
     return [
@@ -81,7 +79,6 @@ def allow_for_early_end(observed: Iterable[Check]) -> list[Check]:
 
 
 def as_unknown(check: Check, reason: str) -> Check:
-    """Return the check without a verdict, for this reason."""
     return replace(check, verdict=UNKNOWN, message=f"{check.message}; {reason}")
 
 
@@ -117,10 +114,7 @@ def follows_rollback(step: RecoveryStep, rollback_at: float) -> bool:
 def _evaluate_observed(
     at: float, seconds: float, limit: float | None, history: PollHistory, until: float
 ) -> tuple[Verdict, str]:
-    """Return the verdict and the end of the message for a step that was seen at the time `at`, after `seconds`.
-
-    A late step is unknown if the polls had a gap before it, in which the step may have happened in time.
-    """
+    """A late step is unknown if the polls had a gap before it, in which the step may have happened in time."""
     if limit is None:
         return PASS, ""
     message = f" ± {MAX_IGNORED_GAP_S:g}, limit {limit:g} s"
@@ -137,7 +131,6 @@ def _evaluate_observed(
 def _evaluate_missing(
     step: RecoveryStep, limit: float | None, history: PollHistory, injected: float, until: float
 ) -> tuple[Verdict, str]:
-    """Return the verdict and the message for a step that was never seen. It is unknown if polls may have missed it."""
     last = history.last_success(until)
     if last is None:
         gap = f"{history.kind} could never be read{history.last_error_suffix(until)}"

@@ -60,11 +60,9 @@ class OutageSeries(Struct):
         self.of_interest = merge_intervals(self.of_interest)
 
     def add(self, sample: Sample) -> None:
-        """Add a sample, and reduce the current slice first if it is full.
+        """Samples arrive in the order in which they finished, so each waits in `_early` for all earlier ones.
 
-        Samples arrive in the order in which they finished, so each waits in `_early` until all earlier ones have
-        arrived. Those that were due before the observation began (`zero`) are dropped. A slice ends when the probe is
-        healthy, if possible, so that it does not split an outage.
+        A slice ends when the probe is healthy, if possible, so that it does not split an outage.
         """
         self._early[sample.seq] = sample
         while (next_sample := self._early.pop(self._next, None)) is not None:
@@ -87,7 +85,6 @@ class OutageSeries(Struct):
         return all(sample.ok for sample in self._slice[-SUCCESS_THRESHOLD:])
 
     def _reduce(self, until: float | None) -> None:
-        """Turn the current slice into outage windows, gaps and timeline buckets, and start a new slice."""
         samples, self._slice = self._slice, []
         interval_s = self.probe.interval_s
         stalls = find_stalls([samples])
@@ -117,7 +114,6 @@ class OutageSeries(Struct):
         self.buckets += buckets
 
     def _longest(self, intervals: list[IntervalT]) -> list[IntervalT]:
-        """Return the intervals. If there are over `MAX_WINDOWS`, keep only the last one and the longest others."""
         if len(intervals) <= MAX_WINDOWS:
             return intervals
         kept = sorted(intervals[:-1], key=lambda interval: -interval.length)[: MAX_WINDOWS // 2]
@@ -173,7 +169,6 @@ class OutageSeries(Struct):
 
 
 def _joined(first: Window, second: Window) -> Window:
-    """Return one outage window made of two that the end of a slice has separated."""
     return Window(
         first.start,
         second.end,

@@ -102,7 +102,6 @@ def evaluate(
 
 
 def _coverage_gaps(elections: Sequence[Election], injected: float, until: float) -> list[str]:
-    """Return the reasons why the polls do not cover the time since the injection, if there are any."""
     if not any(state.at <= injected for state in elections):
         return ["no Lease of a leader was read before the injection"]
     renewals = _renewals(elections)
@@ -117,7 +116,6 @@ def _coverage_gaps(elections: Sequence[Election], injected: float, until: float)
 
 
 def _renewals(elections: Sequence[Election]) -> list[Election]:
-    """Return the states in which a Lease was renewed or acquired since its previous state, oldest first."""
     renewals = []
     last_renewed: dict[str, str] = {}
     for state in sorted(elections, key=lambda election: election.at):

@@ -63,7 +63,6 @@ class Contention(msgspec.Struct, frozen=True):
 
 
 def contention(readings: Sequence[CpuUsage | None]) -> Contention | None:
-    """Return the worst contention between two consecutive readings, or None if nothing was measured."""
     intervals = [_between(before, after) for before, after in pairwise(filter(None, readings))]
     return max(
         filter(None, intervals), key=lambda interval: (interval.starved, interval.other_work_cpu_fraction), default=None
@@ -97,7 +96,6 @@ def cpu_wait_of_fault(
 
 
 def _between(before: CpuUsage, after: CpuUsage) -> Contention | None:
-    """Return the contention between two readings, or None if they are too close or the counters were reset."""
     elapsed_s = after.sampled_at - before.sampled_at
     if elapsed_s < MIN_CPU_READING_INTERVAL_S or after.waited_s < before.waited_s:
         return None
@@ -114,7 +112,6 @@ def _between(before: CpuUsage, after: CpuUsage) -> Contention | None:
 
 
 def account_for(result: Result, measured: Contention) -> None:
-    """Record `measured` in `result`, and turn the missed time limits that it explains into `unknown`."""
     verdict = UNKNOWN if measured.starved else PASS
     result.checks.append(
         Check(name=SHARED_MACHINE_CHECK, verdict=verdict, message=str(measured), affects_verdict=False)
@@ -126,7 +123,6 @@ def account_for(result: Result, measured: Contention) -> None:
 
 
 def _request_result(request: RequestResult, measured: Contention) -> RequestResult:
-    """Return the request's result, changed from a failure to unknown if the contention can explain its outage."""
     if request.verdict != FAIL or request.budget_s is None:
         return request
     congested = _is_congested(request)
@@ -154,7 +150,6 @@ def _is_congested(request: RequestResult) -> bool:
 
 
 def _check(check: Check, measured: Contention) -> Check:
-    """Return a timed check, changed from a failure to unknown if the contention can explain the delay."""
     if check.verdict != FAIL or check.seconds is None or check.budget_s is None:
         return check
     return replace(check, verdict=UNKNOWN) if measured.explains_delay(check.seconds, check.budget_s) else check

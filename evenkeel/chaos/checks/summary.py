@@ -22,20 +22,13 @@ class Conclusion(msgspec.Struct, frozen=True):
     notes: tuple[Check, ...] = ()  # shown with the checks, but no part of the verdict
 
     def with_note(self, note: Check) -> Conclusion:
-        """Return a copy with one more informational check."""
         return replace(self, notes=(*self.notes, note))
 
     def with_facts(self, **facts: Any) -> Conclusion:
-        """Return a copy whose record has these fields, which were learned after the block."""
         return replace(self, record=replace(self.record, **facts))
 
     def result(self) -> Result:
-        """Return the experiment's result, with the verdict on its record.
-
-        The result gets further checks for a stop condition, the notes, the audits, changes by others, and the
-        weaknesses that `evenkeel prove` has found. If `prove` has discarded the fault (`set_aside`), or a change by
-        somebody else has left the verdict unknown, no measurement counts against the application.
-        """
+        """Return the experiment's result, with the verdict on its record."""
         record = self.record
         decision = verdict.decide(record)
         records = record, *record.inner  # `inner` has the faults that were nested in this one
@@ -63,7 +56,6 @@ class Conclusion(msgspec.Struct, frozen=True):
 
 
 def _without_blame(result: Result, reason: str) -> Result:
-    """Return a result in which no request, check or dependency counts against the application."""
     return replace(
         result,
         reason=reason,

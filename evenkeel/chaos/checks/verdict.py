@@ -1,8 +1,4 @@
-"""Decides the verdict of an experiment from its record. It never passes if the fault is not proven or not measured.
-
-A *block* is one fault with its measurements, and `record.inner` has the faults that were nested in it. A *request* is
-the result of one repeated request, and its `budget_s` is the longest outage allowed.
-"""
+"""Decides the verdict of an experiment from its record. It never passes if the fault is not proven or not measured."""
 
 from __future__ import annotations
 
@@ -22,9 +18,6 @@ _ENDED = Decision(PASS, "the fault was proven and has ended")
 def decide(record: ExperimentRecord) -> Decision:
     """Return the experiment's verdict, which depends on nothing but `record`.
 
-    The measurements are judged by these rules, of which the first that applies decides: the fault was not run, it was
-    not proven, something failed, something is uncertain, or everything passed.
-
     An experiment that a stop condition has ended never passes. New findings of the audits fail an experiment that would
     otherwise pass. The application is not blamed for what somebody else's change may explain. Inner blocks, a test's
     assertions and a plan's weaknesses can only make the verdict worse.
@@ -39,7 +32,6 @@ def decide(record: ExperimentRecord) -> Decision:
 
 
 def _worst(own: Decision, others: Sequence[Decision]) -> Decision:
-    """Return `own`, unless one of `others` has a worse verdict. In that case, that decision's reason comes first."""
     objections = [other for other in others if other.verdict != PASS]
     verdict = merge(decision.verdict for decision in (own, *objections))
     if verdict == own.verdict:
@@ -64,7 +56,6 @@ def _asserted(assertions: Assertions, changes: str) -> Decision:
 
 
 def _of_block(record: ExperimentRecord) -> Decision:
-    """Return the decision for one block by itself. It is unknown if changes by others may explain the result."""
     decision = _undisturbed(record)
     changes = interference(record)
     is_invalid = any(change.influence is Influence.INVALIDATES for change in record.interference)
@@ -74,7 +65,6 @@ def _of_block(record: ExperimentRecord) -> Decision:
 
 
 def excused(changes: str, observed: str = "") -> Decision:
-    """Return the decision for a fault during which others made these `changes`."""
     reason = f"{changes} during the test; run it again, or pause what makes that change"
     return Decision(UNKNOWN, f"{reason}; with that change: {observed}" if observed else reason)
 
@@ -97,16 +87,11 @@ def interference(record: ExperimentRecord) -> str:
 
 
 def describe_changes(record: ExperimentRecord) -> str:
-    """Describe all changes by others, or return an empty string."""
     return join_truncated(list(dict.fromkeys(change.text for change in record.interference)))
 
 
 def _undisturbed(record: ExperimentRecord) -> Decision:
-    """Return the decision that the block would have if nobody else had changed anything.
-
-    The first rule that applies decides. After that, a stop condition rules out a pass, and new findings of the audit
-    after the fault turn a pass into a failure.
-    """
+    """Return the decision that the block would have if nobody else had changed anything."""
     decision = _not_run(record) or _unproven(record) or _failed(record) or _uncertain(record) or _passed(record)
     if record.starvation and decision.verdict == UNKNOWN:
         decision = Decision(UNKNOWN, f"{record.starvation}; {decision.reason}")
@@ -118,7 +103,6 @@ def _undisturbed(record: ExperimentRecord) -> Decision:
 
 
 def stop_check(stop: Stop) -> Check:
-    """Return the check for a stop condition. It fails if the condition was met during the fault, and never passes."""
     during_fault = stop.since_injection_s is not None
     when = f"{stop.since_injection_s:.1f} s after the injection" if during_fault else "before the injection"
     return Check(
@@ -129,7 +113,6 @@ def stop_check(stop: Stop) -> Check:
 
 
 def _not_run(record: ExperimentRecord) -> Decision | None:
-    """Return the decision if the fault was not applicable, was refused or was never injected, or else None."""
     if record.not_applicable:
         return Decision(NOT_APPLICABLE, record.not_applicable)
     if record.refusals:
@@ -140,10 +123,7 @@ def _not_run(record: ExperimentRecord) -> Decision | None:
 
 
 def _unproven(record: ExperimentRecord) -> Decision | None:
-    """Return an unknown decision if the fault is not proven to have happened, or else None.
-
-    Without proof of the fault, neither an outage nor its absence can be attributed to it.
-    """
+    """Without proof of the fault, neither an outage nor its absence can be attributed to it."""
     if record.proven:
         return None
     unproven = "is not proven to have happened" if record.stop is None else "was stopped before it was verified"
@@ -169,7 +149,6 @@ def _failed(record: ExperimentRecord) -> Decision | None:
 
 
 def _uncertain(record: ExperimentRecord) -> Decision | None:
-    """Return an unknown decision if something that counts was not measured, or nothing had a limit. Else None."""
     doubts = [*record.problems, *_checks_with(UNKNOWN, record)]
     doubts += [
         f"{request.name}: {request.reason}"
@@ -190,7 +169,6 @@ def _uncertain(record: ExperimentRecord) -> Decision | None:
 
 
 def _passed(record: ExperimentRecord) -> Decision:
-    """Return a pass, whose reason describes the worst outage among the requests with a limit, if there are any."""
     if record.dependencies:
         return Decision(PASS, "no caller hangs, and each recovers by itself")
     limited = _limited_requests(record)
@@ -204,7 +182,6 @@ def _passed(record: ExperimentRecord) -> Decision:
 
 
 def _stopped(measured: Decision, stop: Check) -> Decision:
-    """Return the decision for a stopped experiment: that of its stop condition, unless it has failed anyway."""
     reason = stop.message if measured.verdict == PASS else f"{stop.message}; {measured.reason}"
     return Decision(merge([measured.verdict, stop.verdict]), reason)
 

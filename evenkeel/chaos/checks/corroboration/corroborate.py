@@ -55,7 +55,6 @@ def corroborate(
 
 
 def observations(metrics: Metrics, rules: Sequence[ErrorRatio]) -> list[PrometheusObservation]:
-    """Return what the series show about scrape targets, Ready pods, error ratios and etcd's leader."""
     period, apps = metrics.period, [workload.app for workload in metrics.workloads]
     readiness = [recovered.readiness(period, workload) for workload in metrics.workloads]
     if len(apps) > 1:
@@ -82,12 +81,7 @@ def within_blast_radius(
 
 
 def recovery(statements: Sequence[PrometheusObservation], *, only_pods: bool = False) -> Check:
-    """Check that Prometheus also shows a full recovery.
-
-    Each statement is the verdict on one kind of metric, such as Ready pods. The check fails if any statement fails, and
-    passes if at least one passes. After a fault that hit `only_pods`, every statement about Ready pods must pass too.
-    In any other case the check is not applicable.
-    """
+    """Check that Prometheus also shows a full recovery."""
     if failed := [statement for statement in statements if statement.verdict == FAIL]:
         return Check(name=RECOVERY_CHECK, verdict=FAIL, message=_describe(failed))
     passed = [statement.name for statement in statements if statement.verdict == PASS]
@@ -111,11 +105,11 @@ def agreement(
 ) -> Check:
     """Return an informational check on whether Prometheus and the prober agree. The prober decides the verdict.
 
-    A statement about failed requests is compared with the probes of the same requests. They disagree if only one side
-    saw failures, unless the probes' outage was too short for Prometheus to see. Any other statement disagrees if it
-    shows the recovery later than the cluster's API did.
+    A statement about failed requests disagrees with the probes of the same requests if only one side saw failures,
+    unless the outage was too short for Prometheus to see. Any other statement disagrees if it shows the recovery later
+    than the cluster's API did.
 
-    `kinds` maps the name of a statement to the kind of target whose requests it counts. `healthy_s` is the seconds from
+    `kinds` maps the name of a statement to the kind of probe whose requests it counts. `healthy_s` is the seconds from
     the injection until the cluster was healthy.
     """
     compared = 0

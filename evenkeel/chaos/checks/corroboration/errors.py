@@ -1,7 +1,4 @@
-"""Check in Prometheus that the share of failed requests is below its threshold again.
-
-A *statement* is the result of one such check: a verdict and a message.
-"""
+"""Check in Prometheus that the share of failed requests is below its threshold again."""
 
 from __future__ import annotations
 
@@ -14,17 +11,14 @@ from evenkeel.prometheus.series import counter_increases
 
 
 def name(rule: ErrorRatio) -> str:
-    """Return the name of the statement about `rule`."""
     return f"errors of the {rule.name}"
 
 
 def query(rule: ErrorRatio) -> str:
-    """Return the ratio that `rule` defines."""
     return f"{rule.failed} / {rule.all}"
 
 
 def statement(metrics: Metrics, rule: ErrorRatio) -> PrometheusObservation:
-    """Evaluate the error ratio that `rule` defines."""
     make_statement = partial(metrics.period.statement, name(rule), query(rule))
     if query(rule) not in metrics.errors:
         return make_statement(UNKNOWN, "it was not queried during the run")
@@ -36,18 +30,14 @@ def statement(metrics: Metrics, rule: ErrorRatio) -> PrometheusObservation:
 
 
 def last_request(period: QueryPeriod, rule: ErrorRatio) -> float:
-    """Return the Unix time until which the rule's requests were sent.
-
-    A rule with a `target` counts the prober's requests, which end when the prober stops.
-    """
+    """A rule with a `target` counts the prober's requests, which end when the prober stops."""
     return period.probed_until if rule.target else period.now
 
 
 def evaluate(period: QueryPeriod, rule: ErrorRatio, counts: ErrorCounts) -> PrometheusObservation:
     """Return a statement on whether the share of failed requests is at most `rule.max_ratio` again.
 
-    Only the last `counts.window_s` seconds of requests decide the verdict, which is unknown if there were none. The
-    message also gives the number of all failures since the injection.
+    Only the last `counts.window_s` seconds of requests decide the verdict, which is unknown if there were none.
     """
     interval_s, window, total, recent_total = counts.interval_s, counts.window_s, counts.total, counts.recent_total
     increases = sorted(

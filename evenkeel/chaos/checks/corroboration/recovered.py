@@ -31,8 +31,7 @@ def targets(
 ) -> PrometheusObservation:
     """Check that each Prometheus job has as many scrape targets up within the blast radius as before the fault.
 
-    Targets are counted instead of compared by name, because pods get replaced. The message of a pass also says which
-    targets of the whole cluster were down in between.
+    Targets are counted instead of compared by name, because pods get replaced.
 
     The blast radius has the pods of the `workloads`, and whatever is on the `nodes`. If `only_pods_of` names the
     applications whose pods the fault hit, it has only those pods. Pods that a workload had beyond its desired number
@@ -85,7 +84,6 @@ def targets(
 
 
 def has_targets_in_blast_radius(metrics: Metrics) -> bool:
-    """Return whether Prometheus scrapes anything that the fault has hit."""
     up = metrics.period.up_series
     if _of_applications(up, [workload.app for workload in metrics.workloads]):
         return True
@@ -98,7 +96,6 @@ def is_ambiguous(workload: ReadyPods) -> bool:
 
 
 def readiness(period: QueryPeriod, workload: ReadyPods) -> PrometheusObservation:
-    """Check that as many pods are Ready as before, from kube-state-metrics or the kubelets' probe metrics."""
     query = workload.query
     if not workload.series:
         message = f"no series shows the readiness of {workload.app}: scrape kube-state-metrics or /metrics/probes"
@@ -120,11 +117,7 @@ def readiness(period: QueryPeriod, workload: ReadyPods) -> PrometheusObservation
 def _ready(
     period: QueryPeriod, query: str, interval_s: float | None, pods: Series, desired: int
 ) -> PrometheusObservation:
-    """Check that as many pods are Ready again as before the fault, but require no more than `desired`.
-
-    `pods` is the number of Ready pods over time, sampled every `interval_s` seconds. The verdict is unknown if the
-    series shows no Ready pod before the fault, or ends too early to show the recovery.
-    """
+    """Check that as many pods are Ready again as before the fault, but require no more than `desired`."""
     before = pods.at(period.injected)
     if interval_s is None or not before:
         message = "no pod was seen Ready before the fault" if before == 0 else TOO_FEW_SAMPLES
@@ -157,7 +150,6 @@ def _ready(
 
 
 def etcd_leader(period: QueryPeriod, members: Sequence[Series]) -> PrometheusObservation:
-    """Check that etcd has a leader again, from each member's `etcd_server_is_leader` series."""
     interval_s = scrape_interval(members)
     if not members:
         return period.statement(
@@ -206,18 +198,12 @@ def _distinct(up: Iterable[Series]) -> list[Series]:
 
 
 def _was_up(series: Series, at: float, interval_s: float) -> bool:
-    """Return whether a scrape target was up at the time `at`.
-
-    The series of a deleted pod just ends, so its last value counts only until the next scrape is overdue.
-    """
+    """The series of a deleted pod just ends, so its last value counts only until the next scrape is overdue."""
     return series.at(at) == 1 and any(up <= at for up in series.times_up(at - LATE_SCRAPE_FACTOR * interval_s))
 
 
 def _of_surplus_pods(up: Sequence[Series], workload: ReadyPods) -> list[Series]:
-    """Return the `up` series of the workload's pods beyond its desired number of replicas.
-
-    The pods whose series end first are taken to be the surplus ones.
-    """
+    """The pods whose series end first are taken to be the surplus ones."""
     own = [series for series in up if _is_pod_of(series, workload.app)]
     pods = dict.fromkeys(series.labels["pod"] for series in sorted(own, key=lambda series: -series.times[-1]))
     surplus = list(pods)[workload.replicas :]
@@ -249,13 +235,11 @@ def _is_pod_of(series: Series, app: Application) -> bool:
 
 
 def _is_on(series: Series, nodes: HitNodes) -> bool:
-    """Return whether a target is on one of the nodes that the fault hit, and that are still in the cluster."""
     names = series.names
     return names.isdisjoint(nodes.removed) and not (nodes.names and names.isdisjoint(nodes.names))
 
 
 def _is_node_itself(series: Series, nodes: HitNodes) -> bool:
-    """Return whether a target is a part of a node that the fault hit, such as its kubelet, and not a pod on it."""
     return "pod" not in series.labels and host_of(series.labels.get("instance", "")) in nodes.names
 
 

@@ -30,7 +30,6 @@ def clock_problem(first: ClockOffset, last: ClockOffset, clock_step_s: float) ->
 
 
 def sample_problem(period: QueryPeriod) -> str:
-    """Return a problem unless the samples cover the time from before the fault until after the recovery."""
     interval_s = scrape_interval(period.up_series)
     times = sorted({at for series in period.up_series for at in series.times})
     if interval_s is None:
