@@ -32,8 +32,6 @@ class UnsupportedError(Exception):
 
 @dataclass(frozen=True)
 class Job:
-    """A scrape job for the targets that Kubernetes' service discovery finds in a `role`."""
-
     name: str
     role: str
     rules: Sequence[Rule]
@@ -64,7 +62,6 @@ class Job:
 
 
 def of_annotations(kind: str, namespaces: Collection[str]) -> Job:
-    """Return the job for the annotated objects of a kind, which is "pod" or "service"."""
     annotation = f"{kind}_annotation_prometheus_io"
     rules = [
         _filter("keep", "namespace", _any_of(namespaces)),
@@ -83,7 +80,6 @@ def of_annotations(kind: str, namespaces: Collection[str]) -> Job:
 
 
 def endpoints(monitor: Monitor) -> dict[str, dict[str, Any]]:
-    """Return a monitor's endpoints by the names of their jobs."""
     found = mappings(monitor.spec, "endpoints" if isinstance(monitor, ServiceMonitor) else "podMetricsEndpoints")
     prefix = f"{monitor_kind(monitor)}/{monitor.namespace}/{monitor.name}"
     return {f"{prefix}/{index}": endpoint for index, endpoint in enumerate(found)}
@@ -113,7 +109,6 @@ def of_monitor(monitor: Monitor, name: str, read_secret: SecretReader) -> Job:
 
 
 def _selection(monitor: Monitor, kind: str) -> Iterator[Rule]:
-    """Yield the relabeling rules that implement the monitor's namespace selector and label selector."""
     if (namespaces := selected_namespaces(monitor)) is not None:
         yield _filter("keep", "namespace", _any_of(namespaces))
     for key, value in mapping(monitor.spec, "selector.matchLabels").items():
@@ -129,7 +124,6 @@ def _selection(monitor: Monitor, kind: str) -> Iterator[Rule]:
 
 
 def _port(endpoint: Mapping[str, Any], kind: str) -> Iterator[Rule]:
-    """Yield the relabeling rules that keep only the endpoint's port, and set the label `endpoint`."""
     key, port = endpoint_port(endpoint)
     if port:
         of_container = "pod_container_port_number" if port.isdigit() else "pod_container_port_name"
@@ -139,7 +133,6 @@ def _port(endpoint: Mapping[str, Any], kind: str) -> Iterator[Rule]:
 
 
 def _labels(monitor: Monitor, kind: str) -> Iterator[Rule]:
-    """Yield the relabeling rules that set `service`, `container`, `job` and the monitor's target labels."""
     yield _copy("service_name", "service")
     yield _copy("pod_container_name", "container")
     yield from (_copy(f"service_label_{key}", key) for key in texts(monitor.spec, "targetLabels"))
@@ -150,13 +143,11 @@ def _labels(monitor: Monitor, kind: str) -> Iterator[Rule]:
 
 
 def _own_rules(endpoint: Mapping[str, Any], key: str) -> list[Rule]:
-    """Return the endpoint's own relabeling rules under `key`, with the field names that Prometheus uses."""
     renamed = {"sourceLabels": "source_labels", "targetLabel": "target_label"}
     return [{renamed.get(name, name): value for name, value in rule.items()} for rule in mappings(endpoint, key)]
 
 
 def _credentials(endpoint: Mapping[str, Any], read_secret: SecretReader) -> dict[str, Any]:
-    """Return the settings of a scrape job for the endpoint's basic authentication or token, read from Secrets."""
     if basic := mapping(endpoint, "basicAuth"):
         return {"basic_auth": {key: read_secret(mapping(basic, key)) for key in ("username", "password")}}
     token = mapping(endpoint, "authorization.credentials") or mapping(endpoint, "bearerTokenSecret")
@@ -167,7 +158,6 @@ def _credentials(endpoint: Mapping[str, Any], read_secret: SecretReader) -> dict
 
 
 def _address_patterns(network: IPv4Network) -> list[str]:
-    """Return regular expressions that together match the addresses of `network`."""
     if network.prefixlen > 24:
         return [re.escape(str(address)) for address in network]
     return [re.escape(str(subnet).removesuffix("0/24")) + r"\d+" for subnet in network.subnets(new_prefix=24)]

@@ -106,7 +106,6 @@ def start_scraping(cluster: Cluster) -> Iterator[str]:
 
 
 def _find_jobs(rest: Rest) -> tuple[list[Job], list[str]]:
-    """Return the scrape jobs for the cluster's annotations and monitors, and a message for each unusable endpoint."""
     found, problems = [], []
     for name in ("pod", "service"):
         objects = rest.items(f"/api/v1/{name}s", Object)
@@ -156,7 +155,6 @@ def _load(server: Server, client: Prometheus, configurations: Sequence[Mapping[s
 
 
 def _first_scrapes(client: Prometheus, names: Sequence[str]) -> dict[str, list[dict[str, Any]]]:
-    """Wait up to `TARGETS_TIMEOUT_S` until each job has targets and all are up. Return the targets by job."""
     for _ in attempts(TARGETS_TIMEOUT_S, every_s=1.0):
         active = client.active_targets()
         by_job = {name: [target for target in active if target["scrapePool"] == name] for name in names}
@@ -166,7 +164,6 @@ def _first_scrapes(client: Prometheus, names: Sequence[str]) -> dict[str, list[d
 
 
 def _describe(by_job: Mapping[str, Sequence[Mapping[str, Any]]]) -> Iterator[str]:
-    """Yield messages about jobs without targets, targets that are down, working targets, and overlapping jobs."""
     jobs_by_url = defaultdict(set)
     for name, targets in by_job.items():
         if not targets:
