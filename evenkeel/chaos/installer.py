@@ -44,9 +44,7 @@ _NO_ERROR = re.compile(r"Warning:|ensure CRDs|[WI]\d{4} |\s*$")
 class Installer:
     """Installs an environment into `cluster`, whose nodes already have the `local_images`.
 
-    An obstacle is a reason why an object can't be installed or a workload does not start. `announce` is called with
-    each obstacle as soon as it is certain, so that the user need not wait for the end. `_watch` follows the workloads
-    that are not ready yet. It `is_over` once each of them has a certain obstacle, or progress has stalled.
+    `announce` is called with each obstacle as soon as it is certain, so that the user need not wait for the end.
     """
 
     installation: Installation
@@ -71,10 +69,7 @@ class Installer:
         return [*self._watch.obstacles(), *obstacles]
 
     def _start(self, steps: Sequence[Step]) -> list[Obstacle]:
-        """Install the steps in order, and return their obstacles.
-
-        This waits for the workloads after the last step, and after each step that adds an admission webhook.
-        """
+        """This waits for the workloads after the last step, and after each step that adds an admission webhook."""
         obstacles = []
         for step in steps:
             progress.report(f"installing {step.name}")
@@ -86,7 +81,6 @@ class Installer:
         return obstacles
 
     def _install(self, step: Step) -> Iterator[Obstacle]:
-        """Install one step with Helm or kubectl, and yield its obstacles."""
         yield from (Obstacle(gap.name, Cause.NOT_RENDERED, gap.reason) for gap in step.gaps)
         for metadata in _namespaces_to_create(step):
             # The namespace may exist already. After any other error, the step's objects are rejected and reported.
@@ -95,10 +89,7 @@ class Installer:
         yield from self._apply(step) if step.release is None else self._install_release(step, step.release)
 
     def _apply(self, step: Step) -> Iterator[Obstacle]:
-        """Apply the step's CRDs and then its other objects with kubectl, and yield the rejections.
-
-        If the step has a webhook, rejected objects are applied again once the webhook's pods run.
-        """
+        """If the step has a webhook, rejected objects are applied again once the webhook's pods run."""
         definitions = [document for document in step.documents if document.kind == "CustomResourceDefinition"]
         others = [document for document in step.documents if document.kind != "CustomResourceDefinition"]
         # A definition is often too large for the annotation of a client-side apply.
@@ -112,7 +103,6 @@ class Installer:
         yield from rejected
 
     def _kubectl(self, step: Step, documents: Sequence[Document], *arguments: str) -> Iterator[Obstacle]:
-        """Run kubectl with the `documents` as its input, and yield an obstacle for each error."""
         if not documents:
             return
         stream = b"\n".join(sandbox.encode(self._with_local_images(document.content)) for document in documents)
@@ -121,10 +111,7 @@ class Installer:
             yield from rejections(step, result.stderr)
 
     def _with_local_images(self, manifest: Manifest) -> Manifest:
-        """Return a copy of `manifest` in which local images have the pull policy `IfNotPresent`.
-
-        The kubelet would otherwise pull `latest` from its registry, and never run the image that was just built.
-        """
+        """The kubelet would otherwise pull `latest` from its registry, and never run the image that was just built."""
         manifest = copy.deepcopy(manifest)
         for container in pod_containers(manifest):
             if container["image"] in self.local_images:
@@ -132,10 +119,7 @@ class Installer:
         return manifest
 
     def _install_release(self, step: Step, release: helm.Release) -> Iterator[Obstacle]:
-        """Run `helm install`, and yield its obstacles.
-
-        Helm waits for the chart's hooks, so it is killed if a hook can't start.
-        """
+        """Helm waits for the chart's hooks, so it is killed if a hook can't start."""
         for image in sorted(step.always_pulled.intersection(self.local_images)):
             yield Obstacle(
                 f"image {image}", Cause.PULL_POLICY, "the chart would pull it instead of using the local one"
@@ -170,7 +154,6 @@ class Installer:
                 yield from rejections(step, " ".join(errors.read().split()).rpartition("INSTALLATION FAILED: ")[2])
 
     def _wait(self) -> None:
-        """Wait until the watch has expected nothing more to start for `STEADY_S` seconds, or until the timeout."""
         busy_at = time.monotonic()
         for now in self._observations():
             busy_at = busy_at if self._watch.is_over else now
@@ -178,7 +161,6 @@ class Installer:
                 return
 
     def _observations(self) -> Iterator[float]:
-        """Update the watch every few seconds for up to `TIMEOUT_S`, show what is still awaited, and yield the time."""
         for _ in attempts(TIMEOUT_S, POLL_S):
             self._watch.update(self._read().pending(), now := time.monotonic())
             if awaited := sorted(self._watch.pending.keys() - self._watch.certain.keys()):
@@ -186,7 +168,6 @@ class Installer:
             yield now
 
     def _read(self) -> startup.State:
-        """Read the state of the workloads, and retry for `API_TIMEOUT_S` seconds if the API fails."""
         for _ in attempts(API_TIMEOUT_S, POLL_S):
             with suppress(RestError):
                 return startup.read(self._rest)

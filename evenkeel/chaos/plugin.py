@@ -27,7 +27,6 @@ DISRUPTION_NOT_ALLOWED = "experiments change the cluster: permit them with --all
 
 
 def settings_from_options(cluster: Cluster, config: pytest.Config) -> Settings:
-    """Return the settings for experiments on `cluster` that the options of this pytest run select."""
     from evenkeel.chaos.context.settings import from_options, option_names
 
     option = get_session(config).option
@@ -53,12 +52,10 @@ def prepare(config: pytest.Config) -> Settings:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_configure(config: pytest.Config) -> None:
-    """Refuse parallel faults before anything connects to the cluster."""
     refuse_xdist(config)
 
 
 def refuse_xdist(config: pytest.Config) -> None:
-    """Raise `pytest.UsageError` if pytest-xdist would run faults at the same time as each other or as other tests."""
     distributed = config.getoption("dist", default="no") != "no" and config.getoption("tx", default=None)
     if (distributed or hasattr(config, "workerinput")) and config.getoption("evenkeel_allow_disruption", default=False):
         raise pytest.UsageError("--allow-disruption: faults must not run in parallel with other tests; add -n 0")
@@ -75,7 +72,6 @@ def pytest_sessionstart(session: pytest.Session) -> None:
 
 
 def _check_start(config: pytest.Config) -> None:
-    """Raise `pytest.UsageError` if the cluster is stopped or in use by another run, or if `--data` is invalid."""
     if config.getoption("evenkeel_allow_disruption", default=False):
         cluster = get_session(config).input.cluster
         if cluster is not None:  # None after an interrupt while connecting
@@ -115,7 +111,6 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     if not config.getoption("evenkeel_allow_disruption", default=False) or config.getoption("collectonly"):
         return
     cluster = get_session(config).input.cluster
-    # A test is an experiment if it uses the `disruption` fixture.
     if cluster is None or not any(
         full_name("disruption") in getattr(item, "fixturenames", ()) for item in session.items
     ):
@@ -148,7 +143,6 @@ def disruption(evenkeel_cluster: Cluster, pytestconfig: pytest.Config) -> Iterat
 
 @control_fixture("session")
 def audits(disruption: Settings) -> Audits:
-    """Return the audits that run before and after every fault."""
     from evenkeel.chaos.experiment import runner
 
     return runner.audits_for(disruption)

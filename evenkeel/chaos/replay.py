@@ -70,8 +70,7 @@ class _NewPolicy:
     def for_history(self, history: History) -> Profile:
         """Return this policy, applied to the built-in profile that the history used. Raises `ProfileError`.
 
-        This also collects what `doubts` needs: the limits and tier patterns that are new or stricter, and the services
-        that the history has. The returned policy notes each limit that a check looks up.
+        The returned policy notes each limit that a check looks up.
         """
         old = history.policy
         detected = old.extends if old.extends in profiles.built_in_names() else profiles.DEFAULT_PROFILE
@@ -103,19 +102,16 @@ class _NewPolicy:
 
 
 def _stricter_limits(new: Profile, old: Profile) -> set[tuple[str, str]]:
-    """Return the fault and the name of each limit in `budgets` that `new` adds to `old` or makes lower."""
     entries = ((fault, name, limit) for fault, limits in new.budgets.items() for name, limit in limits.items())
     return {(fault, name) for fault, name, limit in entries if limit < old.budgets.get(fault, {}).get(name, inf)}
 
 
 def _changed_patterns(new: Profile, old: Profile) -> set[str]:
-    """Return the `match` patterns of the tiers that have an objective and differ between the two policies."""
     changed = (tier for name, tier in new.tiers.items() if tier != old.tiers.get(name) and new.tier(name).has_objective)
     return {pattern for tier in changed for pattern in tier.match}
 
 
 def _limited_services(history: History) -> Iterator[ServiceNames | None]:
-    """Yield the names of the services in `history` to which the limit of a tier can apply."""
     match section := history.section:
         case None if history.probes.since < NEVER:
             yield from (names for services in history.limits.services.values() for names in services.values())
@@ -170,7 +166,6 @@ def replay(run: Run, directory: Path, policy_file: Path | None = None) -> Run:
 
 
 def run_of(file: Path) -> Run:
-    """Return a run that consists of one history file, for `replay`. Raises `HistoryError`."""
     history = history_file.load(file, SECTIONS)
     result = replace(history.experiment, history=file.name)
     run = Run(id=file.name, state=State.FINISHED, started=result.started or timestamp(0))
@@ -218,7 +213,6 @@ def _judge_load(saved: Load, directory: Path, policy: _NewPolicy | None) -> Load
 
 
 def _accepted(services: Sequence[ServiceResult], old: Profile, new: Profile) -> list[ServiceResult]:
-    """Return the services with `accepted` set according to the new policy's `accept_untested`."""
     if old.accept_untested == new.accept_untested:
         return list(services)
     return [replace(service, accepted=new.accepts_untested(service.name)) for service in services]
@@ -229,8 +223,6 @@ def _plan_result(saved: PlanResult, findings: Findings) -> PlanResult:
 
     No new fault can be injected, so a test that would now need another fault is reported as not tested.
     """
-    # Prepare a reason for every test. It is used only if the new findings leave the
-    # test without a result.
     further = [Untested(tested.test, Omission.NOT_MEASURED, "it needs another fault") for tested in saved.tested]
     omissions = {untested.test: untested for untested in (*further, *saved.untested)}
     pending = [omissions[test] for test in findings.pending(omissions) if test in omissions]

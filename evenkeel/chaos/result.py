@@ -1,4 +1,4 @@
-"""The result of an experiment: an entry of `experiments[]` in run.json, whose model is `evenkeel.base.result.model`.
+"""The result of an experiment: an entry of `experiments[]` in run.json.
 
 In this package the type is called `Result`, because `Experiment` is its definition.
 """
@@ -31,17 +31,14 @@ NOT_APPLICABLE = Verdict.NOT_APPLICABLE
 
 
 def timestamp(unix_s: float) -> str:
-    """Format Unix time as a timestamp for run.json."""
     return model.timestamp(datetime.fromtimestamp(unix_s, UTC))
 
 
 def parse_timestamp(text: str) -> float:
-    """Parse a timestamp from run.json into Unix time."""
     return model.parse_timestamp(text).timestamp()
 
 
 def outage_text(request: RequestResult) -> str:
-    """Return the longest outage of `request` with its error bar, or as a lower bound if it was cut short."""
     bound = "at least " if request.cut_short else ""
     if request.partial_outage_s:
         return f"{bound}{request.partial_outage_s:.1f} s for {request.partial_share:.0%} of the requests"
@@ -51,7 +48,6 @@ def outage_text(request: RequestResult) -> str:
 
 
 def explain(request: RequestResult) -> str:
-    """Return one sentence with the request's longest outage, its limit and its failed requests."""
     message = f"{request.name}: longest outage {outage_text(request)}"
     if request.budget_s is not None:
         message += f", limit {request.budget_s:g} s"
@@ -61,7 +57,6 @@ def explain(request: RequestResult) -> str:
 
 
 def checked(name: str, holds: bool | None, message: str) -> Check:
-    """Return a check that passes if `holds` is True, fails if it is False, and is unknown if it is None."""
     if holds is None:
         return Check(name=name, verdict=UNKNOWN, message=message)
     return Check(name=name, verdict=PASS if holds else FAIL, message=message)

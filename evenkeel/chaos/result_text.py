@@ -9,13 +9,11 @@ from evenkeel.chaos.result import Result, outage_text
 
 
 def verdict_text(result: Result) -> str:
-    """Return a line with the verdict, and one with its reason."""
     target_suffix = f": {result.target}" if result.target != result.variant else ""
     return printable(f"{result.verdict.upper():8} {result.fault} {result.name}{target_suffix}\n  {bare_reason(result)}")
 
 
 def result_text(result: Result) -> str:
-    """Return about a dozen lines."""
     lines = [verdict_text(result)]
     if sentences := describe_probes(result):
         lines.append(f"  {sentences}")
