@@ -15,8 +15,6 @@ MIRROR_POD_ANNOTATION = "kubernetes.io/config.mirror"
 
 
 class NamedPod(msgspec.Struct, frozen=True, tag=True):
-    """One pod of the first application."""
-
     syntax: ClassVar[str] = '"pod/[NAMESPACE/]NAME" or one_pod(LABELS)'
     namespace: str
     name: str
@@ -39,8 +37,6 @@ class NamedPod(msgspec.Struct, frozen=True, tag=True):
 
 
 class NamedNode(msgspec.Struct, frozen=True, tag=True):
-    """One node."""
-
     syntax: ClassVar[str] = '"node/NAME"'
     name: str
 
@@ -48,13 +44,10 @@ class NamedNode(msgspec.Struct, frozen=True, tag=True):
         return f"Node {self.name}"
 
     def nodes(self, cluster: Cluster) -> list[str]:
-        """Return the node's name in a list."""
         return [self.name]
 
 
 class NamedZone(msgspec.Struct, frozen=True, tag=True):
-    """All nodes of one zone."""
-
     syntax: ClassVar[str] = '"zone/NAME"'
     name: str
 
@@ -62,7 +55,6 @@ class NamedZone(msgspec.Struct, frozen=True, tag=True):
         return f"Zone {self.name}"
 
     def nodes(self, cluster: Cluster) -> list[str]:
-        """Return the sorted names of the zone's nodes. Raises `ClusterError` if they can't be read."""
         return sorted(node.name for node in cluster.nodes() if node.zone == self.name)
 
 
@@ -90,10 +82,7 @@ Aim = NamedPod | NamedNode | NamedZone | NamedWorkloads | LabelledPods
 
 
 def pods_with(rest: Rest, namespace: str, labels: str) -> list[Pod]:
-    """Return the pods that match a label selector, sorted by name. Raises `RestError`.
-
-    Finished pods, terminating pods and Evenkeel's own pods are left out.
-    """
+    """Leave out finished pods, terminating pods and Evenkeel's own. The result is sorted by name."""
     pods = rest.items(resource_path("pods", namespace), Pod, {"labelSelector": labels})
     live = (pod for pod in pods if not pod.finished and not pod.metadata.deletion_timestamp)
     theirs = (pod for pod in live if pod.labels.get("app.kubernetes.io/managed-by") != "evenkeel")
@@ -101,7 +90,6 @@ def pods_with(rest: Rest, namespace: str, labels: str) -> list[Pod]:
 
 
 def why_not_selectable(pod: Pod) -> str:
-    """Return why `pod` must not be chosen as a victim by its labels, or an empty string if it may be."""
     if _is_static_or_control_plane(pod):
         return "is a static or control-plane pod"
     if pod.controller is None:
@@ -112,10 +100,7 @@ def why_not_selectable(pod: Pod) -> str:
 
 
 def _is_static_or_control_plane(pod: Pod) -> bool:
-    """Return whether `pod` is a static pod or part of the control plane, which faults on pods must not hit.
-
-    Those faults don't protect etcd's quorum, and deleting the mirror pod of a static pod stops no process.
-    """
+    """Faults on pods must spare these: they don't protect etcd's quorum, and deleting a mirror pod stops no process."""
     in_control_plane = pod.namespace == "kube-system" and pod.labels.get("tier") == "control-plane"
     return in_control_plane or MIRROR_POD_ANNOTATION in pod.annotations
 

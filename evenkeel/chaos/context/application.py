@@ -57,25 +57,19 @@ class Application(msgspec.Struct, frozen=True):
 
     @property
     def argument(self) -> str:
-        """The application's workload as a value for `--app`, such as "deployment/shop/web"."""
         return f"{self.kind.lower()}/{self.namespace}/{self.name}"
 
     @property
     def is_custom(self) -> bool:
-        """Whether it is an operator's custom resource."""
         return self.kind in CUSTOM_WORKLOADS
 
     @property
     def is_known_by_pods(self) -> bool:
-        """Whether Evenkeel knows the application only through its pods, and never reads a workload object.
-
-        This is the case for a pod without a controller, and for a controller of a kind that Evenkeel does not know.
-        """
+        """True for a pod without a controller, or with one of an unknown kind. No workload object is read for these."""
         return self.kind not in _KINDS.values()
 
     @property
     def permissions(self) -> tuple[Permission, ...]:
-        """The permissions needed to read the application, including the lookup by its Service."""
         if self.is_known_by_pods:
             return allow("get", "pods", "", self.namespace)
         kind = _api_kind(self.kind)
@@ -87,11 +81,7 @@ class Application(msgspec.Struct, frozen=True):
 
 
 def fault_permissions(declared: Iterable[Permission], applications: Sequence[Application]) -> list[Permission]:
-    """Adapt the permissions that a fault has `declared` to the namespace and the kinds of these applications.
-
-    Faults declare their permissions for a Deployment. For a StatefulSet, a DaemonSet or a custom resource, they need
-    the corresponding permissions on that kind. The namespace is that of the first application, which faults target.
-    """
+    """Adapt permissions that are `declared` for a Deployment to the first application's namespace and kind."""
     if not applications:
         return list(declared)
     first = applications[0]
@@ -144,18 +134,13 @@ def is_workload(group: str, kind: str) -> bool:
 
 
 def api_path(app: Application) -> str:
-    """Return the API path of the object that `app` names."""
     kind = _api_kind(app.kind)
     collection = f"{kind.group}/{kind.version}/{kind.plural}" if kind.group else kind.plural
     return resource_path(collection, app.namespace, app.name)
 
 
 def workload(rest: Rest, app: Application) -> Workload:
-    """Return the application's built-in workload, or the equivalent of its custom resource or of its pods.
-
-    Raises:
-        RestError: It is missing or can't be read.
-    """
+    """Return the application's built-in workload, or the equivalent of its custom resource or of its pods."""
     if app.is_known_by_pods:
         return _equivalent_of_pods(rest, app)
     if not app.is_custom:
@@ -202,7 +187,6 @@ def owns(rest: Rest, app: Application, selector: LabelSelector | None = None) ->
 
 
 def any_owns(rest: Rest, apps: Iterable[Application]) -> Callable[[Pod], bool]:
-    """Return the test of whether one of `apps` owns a pod. Raises `RestError` if one can't be read."""
     tests = [owns(rest, app, workload(rest, app).spec.selector) for app in apps]
     return lambda pod: any(is_owned(pod) for is_owned in tests)
 
@@ -252,16 +236,12 @@ def owner_of(rest: Rest, pod: Pod) -> Application:
 
 
 def controller_of(pod: Pod) -> Application:
-    """Return the pod's direct controller as an application that is known only by its pods, which needs no request."""
     kind, name = _controller(pod)
     return Application(kind, pod.namespace, name)
 
 
 def _controller(pod: Pod) -> tuple[str, str]:
-    """Return the KIND.GROUP and the name of the pod's controller, or "Pod" and the pod's name if it has none.
-
-    The group is included because operators reuse kind names such as StatefulSet and Cluster.
-    """
+    """Return KIND.GROUP and the name, because operators reuse kind names such as StatefulSet and Cluster."""
     owner = pod.controller
     if owner is None:
         return POD, pod.name
@@ -285,15 +265,11 @@ def _equivalent_of_pods(rest: Rest, app: Application) -> StatefulSet:
 
 
 def rollout_obstacle(rest: Rest, app: Application) -> str:
-    """Return why a fault can't roll out a changed template of this custom resource. Raises `RestError`.
-
-    The result is empty if it can, and for any built-in workload.
-    """
+    """Return why a fault can't roll out a changed template of a custom resource, or an empty string."""
     return CUSTOM_WORKLOADS[app.kind].rollout_obstacle(rest.get(api_path(app), CustomResource)) if app.is_custom else ""
 
 
 def exists(rest: Rest, app: Application) -> bool:
-    """Return whether the object that `app` names exists. Raises `RestError` if the request fails."""
     if app.is_known_by_pods:
         return bool(_running_pods(rest, app))
     return rest.find(api_path(app), Object) is not None
@@ -309,11 +285,7 @@ def fixed_selector(service: Service) -> dict[str, str]:
 
 
 def behind_service(rest: Rest, app: Application, pods: Sequence[Pod]) -> list[Pod]:
-    """Return the application's `pods` that its Service selects now. Raises `RestError`.
-
-    This filters only for a custom resource that was named by its Service. For any other application, all `pods` are
-    returned.
-    """
+    """Return the `pods` that the application's Service selects now. Only those of a custom resource are filtered."""
     if not (app.service and app.is_custom):
         return list(pods)
     selector = rest.get(api_path(Application(SERVICE, app.namespace, app.service)), Service).spec.selector
@@ -321,12 +293,7 @@ def behind_service(rest: Rest, app: Application, pods: Sequence[Pod]) -> list[Po
 
 
 def resolve(rest: Rest, app: Application) -> Application:
-    """Return the workload behind `app` if it is a Service, and otherwise `app` itself.
-
-    Raises:
-        RestError: A request failed.
-        ClusterError: The Service does not select exactly one workload.
-    """
+    """Return the workload behind a Service, or `app` itself. Raises `ClusterError` unless there is exactly one."""
     first, *others = selected = workloads_of(rest, app)
     if not others:
         return first
@@ -338,14 +305,7 @@ def resolve(rest: Rest, app: Application) -> Application:
 
 
 def workloads_of(rest: Rest, app: Application) -> list[Application]:
-    """Return the workloads behind `app` if it is a Service, and otherwise `app` itself.
-
-    Workloads that are scaled to zero count only if there is no other.
-
-    Raises:
-        RestError: A request failed.
-        ClusterError: The Service selects no workload.
-    """
+    """Return the workloads behind a Service, or `app` itself. Raises `ClusterError` if there is none."""
     if app.kind != SERVICE:
         return [app]
     service = rest.get(api_path(app), Service)
@@ -376,10 +336,7 @@ def workloads_of(rest: Rest, app: Application) -> list[Application]:
 
 
 def _custom_workloads(rest: Rest, app: Application, service: Service) -> list[Application]:
-    """Return the custom resources that own the Service's pods.
-
-    The owners are found from the pods alone, so this works even if the API of a custom resource is not installed.
-    """
+    """Find the owners from the Service's pods alone, so that the API of a custom resource need not be installed."""
     pods = rest.items(resource_path("pods", app.namespace), Pod)
     selected = [pod for pod in pods if matches_map(fixed_selector(service), pod.labels)]
     owners = set(filter(None, map(_custom_owner, selected)))

@@ -21,13 +21,11 @@ START_TIMEOUT_S = 300.0  # for scheduling a pod, pulling its images and attachin
 
 
 def failure_time_s(probe: Probe) -> float:
-    """Return how long a probe takes at most to reach its failure threshold."""
     # A probe that hangs for longer than its period delays the next one.
     return max(probe.period_seconds, probe.timeout_seconds) * probe.failure_threshold + probe.timeout_seconds
 
 
 def slowest_failure_s(pods: Iterable[Pod]) -> float:
-    """Return how long the slowest liveness or readiness probe of these pods takes to fail, or 0 without one."""
     containers = [container for pod in pods for container in _containers(pod)]
     probes = (probe for container in containers for probe in (container.liveness_probe, container.readiness_probe))
     return max(map(failure_time_s, filter(None, probes)), default=0.0)
@@ -68,7 +66,6 @@ def await_liveness_probes(read_pods: Callable[[], Sequence[Pod]], ready_within_s
 
 
 def wait_out(delay_s: float) -> None:
-    """Wait for `delay_s` seconds, the result of `until_liveness_probes_s`."""
     if delay_s:
         progress.report(f"waiting {delay_s:.0f} s for the liveness probes of young pods to begin")
         wait_until(lambda: False, delay_s)
@@ -77,7 +74,7 @@ def wait_out(delay_s: float) -> None:
 def await_replacements(
     context: ExperimentContext, replaced: Collection[str], within_s: float, check: Callable[[], None]
 ) -> bool:
-    """Wait until each targeted application has all of its pods again, and they have started. Return whether it has.
+    """Return whether each application that the fault hits has all of its pods started again within `within_s`.
 
     `replaced` has the UIDs of the pods that were deleted. `check` is called meanwhile, and raises to end the wait.
     """

@@ -19,8 +19,6 @@ MAX_PORT = 65_535
 
 
 class ServiceName(msgspec.Struct, frozen=True, tag=True):
-    """A Service in the cluster."""
-
     namespace: str
     name: str
 
@@ -29,8 +27,6 @@ class ServiceName(msgspec.Struct, frozen=True, tag=True):
 
 
 class Address(msgspec.Struct, frozen=True, order=True, tag=True):
-    """A host name or IP address, with a port."""
-
     host: str
     port: int
 
@@ -39,8 +35,6 @@ class Address(msgspec.Struct, frozen=True, order=True, tag=True):
 
 
 class NamedEdge(msgspec.Struct, frozen=True):
-    """A caller and its dependency, as the user named them."""
-
     caller: Application
     dependency: ServiceName | Address
     observed_with: tuple[Address, ...] = ()
@@ -48,8 +42,6 @@ class NamedEdge(msgspec.Struct, frozen=True):
 
 
 class CallerPod(msgspec.Struct, frozen=True):
-    """A pod of a caller."""
-
     name: str
     uid: str
     node: str
@@ -83,12 +75,9 @@ class EdgeObservation(msgspec.Struct, kw_only=True):
 
 
 def parse(values: Iterable[str | NamedEdge], namespace: str = "") -> tuple[NamedEdge, ...]:
-    """Parse the values of `--edge`. Both ends may also be references: `Deployment shop/web=Service shop/db`.
+    """Parse the values of `--edge`, whose ends may also be references: `Deployment shop/web=Service shop/db`.
 
-    A caller without a namespace is in `namespace`, and a Service without one is in its caller's.
-
-    Raises:
-        ValueError: A value has an invalid format.
+    A caller without a namespace is in `namespace`, and a Service without one is in its caller's. Raises `ValueError`.
     """
     return tuple(dict.fromkeys(_parse_edge(value, namespace) if isinstance(value, str) else value for value in values))
 

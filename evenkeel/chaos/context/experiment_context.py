@@ -30,16 +30,12 @@ class OtherFaults(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ExperimentContext(msgspec.Struct):
-    """Everything that a fault acts on. Nothing is cached, because a fault changes the cluster's state.
-
-    A *block* is the period in which one fault is in place. Blocks can be nested, and `other_faults` says what the other
-    open blocks have hit. A *bystander* is an application that is measured, but that the fault does not target.
-    """
+    """Everything that a fault acts on. Nothing is cached, because a fault changes the cluster's state."""
 
     cluster: Cluster
     rest: Rest
     applications: Sequence[Application]  # all are measured; faults target the first; a block may have none
-    variant: str = ""  # which of the fault's targets the experiment is about
+    variant: str = ""  # a key of `Fault.variants`
     internal_routes: Sequence[str] = ()
     """The routes that probe pods use inside the cluster (the policy's `inside`). If empty, no probe pods start."""
     external_url: str = ""  # the first application's URL for clients outside the cluster; empty if unknown
@@ -52,10 +48,10 @@ class ExperimentContext(msgspec.Struct):
     awaited_applications: list[Application] = []  # applications of inner blocks, which must become healthy too
     ready_before: dict[Application, int] = {}  # `ready_count` before the injection
     only_pods: bool = False  # nodes and the control plane are outside the blast radius
-    # The applications that the fault does not target. They must only be as healthy as they were before.
+    # The applications that are measured but not hit. They must only be as healthy as they were before.
     bystanders: Sequence[Application] = ()
     checkpoint: Callable[[], None] = lambda: None
-    """A function that raises an exception if the fault must not go on. A fault calls it while it waits."""
+    """A fault calls this while it waits. It raises an exception if the fault must not go on."""
 
     @property
     def app_namespace(self) -> str:
@@ -67,15 +63,10 @@ class ExperimentContext(msgspec.Struct):
 
     @property
     def all_applications(self) -> list[Application]:
-        """The block's own applications, and the applications whose health it awaits on behalf of inner blocks."""
         return list(dict.fromkeys([*self.applications, *self.awaited_applications]))
 
     def take_over(self, inner: ExperimentContext) -> None:
-        """Make this block also wait for the applications of an `inner` block, which ended before they had recovered.
-
-        An application stays a bystander only if neither block targets it. Nodes and the control plane must become
-        healthy too, unless both blocks hit only pods.
-        """
+        """Make this block also wait for the applications of an `inner` block, which ended before they had recovered."""
         targets = {app for block in (self, inner) for app in block.all_applications if app not in block.bystanders}
         self.awaited_applications += inner.all_applications
         self.bystanders = [app for app in self.all_applications if app not in targets]
@@ -83,15 +74,10 @@ class ExperimentContext(msgspec.Struct):
         self.only_pods &= inner.only_pods
 
     def about(self, app: Application) -> ExperimentContext:
-        """Return a copy whose only application is `app`."""
         return msgspec.structs.replace(self, applications=[app])
 
     def with_guard(self, check: Callable[[], None], around: ChangeContext) -> ExperimentContext:
-        """Return a copy whose cluster and API client call `check` before each change to the cluster.
-
-        Each change runs within the context manager that `around` returns. Callers use this to refuse changes once the
-        watchdog is gone or a stop condition has triggered.
-        """
+        """Return a copy that calls `check` before each change to the cluster, both within `around`."""
 
         def checkpoint() -> None:
             with around():
@@ -106,31 +92,21 @@ class ExperimentContext(msgspec.Struct):
 
     @property
     def app(self) -> str:
-        """The kind, namespace and name of the application that faults target."""
         return str(self.applications[0]) if self.applications else ""
 
     def workload(self) -> Workload:
-        """Return the workload that faults target.
-
-        Raises:
-            RestError: The request failed, or the workload does not exist.
-        """
         return application.workload(self.rest, self.applications[0])
 
     def app_pods(self, selector: LabelSelector | None = None) -> list[Pod]:
-        """Return the unfinished pods that the application owns. Raises `RestError` if they can't be listed."""
         return application.pods_of(self.rest, self.applications[0], selector) if self.applications else []
 
     def nodes(self) -> list[Node]:
-        """Return the cluster's nodes. Raises `RestError` if they can't be listed."""
         return self.rest.items("/api/v1/nodes", Node)
 
     def pod(self, namespace: str, pod: str) -> Pod | None:
-        """Return the pod, or None if it does not exist. Raises `RestError` if the request fails."""
         return self.rest.find(resource_path("pods", namespace, pod), Pod)
 
     def lease(self, component: str, namespace: str = "kube-system") -> Lease:
-        """Return the leader election Lease of `component`. Raises `RestError` if it can't be read."""
         return self.rest.get(resource_path("coordination.k8s.io/v1/leases", namespace, component), Lease)
 
     def cluster_state(self) -> ClusterState:
@@ -145,10 +121,7 @@ class ExperimentContext(msgspec.Struct):
         return ClusterState.read(self.rest).without(self.other_faults.nodes if self.other_faults else ())
 
     def is_hit_by_others(self, app: Application) -> bool:
-        """Return whether the fault of another block may keep `app` unhealthy.
-
-        If that fault hits a node, this is true for every application, because any of them may need the node.
-        """
+        """A fault on a node counts as hitting every application, because any of them may need the node."""
         others = self.other_faults
         return others is not None and (bool(others.nodes) or str(app) in others.applications)
 
@@ -158,10 +131,9 @@ class ExperimentContext(msgspec.Struct):
         return any(footprint.takes(pod) for footprint in footprints)
 
     def needed_state(self) -> ClusterState:
-        """Return the nodes and control-plane pods that must be healthy before the fault. Raises `RestError`.
+        """Return the nodes and control-plane pods that must be healthy before the fault.
 
-        A fault on pods does not need the whole cluster to be healthy. It needs only the nodes of the targeted pods
-        whose replacements might not be schedulable on any other node.
+        A fault on pods needs only the nodes of those pods whose replacements might not be schedulable anywhere else.
         """
         state = self.unaffected_state()
         if not self.only_pods:
@@ -174,12 +146,8 @@ class ExperimentContext(msgspec.Struct):
         return ClusterState(nodes=[node for node in state.nodes if node.name in needed], control_plane=[])
 
     def health_problems(self) -> list[str]:
-        """Return a message for each unhealthy part of the blast radius, except for what other faults have hit.
-
-        A failed API request is returned as a problem instead of being raised.
-        """
+        """Describe what is unhealthy, apart from what other faults have hit. A failed request is a problem too."""
         try:
-            # Nodes and the control plane are left out for a fault on pods, and in a run confined to one namespace.
             unhealthy = [] if self.only_pods or self.cluster.confined_to else require_healthy(self.unaffected_state())
             problems = [f"{refusal.object} {refusal.observed}" for refusal in unhealthy]
             return problems + [problem for app in self.all_applications for problem in self._application_problems(app)]
@@ -201,10 +169,7 @@ class ExperimentContext(msgspec.Struct):
         return sum(pod.ready and not self.is_lost_to_others(pod) for pod in pods)
 
     def _application_problems(self, app: Application) -> list[str]:
-        """Return a list with one message if `app` is unhealthy, and otherwise an empty list.
-
-        A bystander, or an application that another fault has hit, only needs as many Ready pods as it had before.
-        """
+        """A bystander, or an application that another fault has hit, only needs as many Ready pods as it had before."""
         workload = application.workload(self.rest, app)
         desired = desired_replicas(workload)
         ready = self._ready_count(app, workload)
@@ -230,7 +195,6 @@ def may_need_its_node(pod: Pod) -> bool:
 
 
 def targeted(context: ExperimentContext) -> list[ExperimentContext]:
-    """Return a context for each application that the fault targets."""
     on = context.on
     return [context.about(app) for app in on.applications] if isinstance(on, NamedWorkloads) else [context]
 
@@ -243,10 +207,7 @@ def desired_replicas(workload: Workload) -> int:
 
 
 def is_rolling_out(workload: Workload) -> bool:
-    """Return whether the workload's controller is still replacing pods, or has not observed the latest spec.
-
-    The rollout has finished once each relevant pod count in the status equals the desired number of replicas.
-    """
+    """A workload whose controller has not observed the latest spec counts as rolling out."""
     observed = workload.status.observed_generation
     if not observed:
         return False  # the controller has not reported a status

@@ -25,10 +25,7 @@ CONVENTIONS: Mapping[str, LeaderLabel] = {
 
 
 class NoLeaderError(ClusterError):
-    """No pod or several pods are labelled as the leader, or the other members are unknown.
-
-    The message says what to do.
-    """
+    """No pod or several pods are labelled as the leader, or the other members are unknown."""
 
 
 class LabelledSystem(msgspec.Struct, frozen=True, kw_only=True):
@@ -46,7 +43,6 @@ class LabelledSystem(msgspec.Struct, frozen=True, kw_only=True):
     owner: Application | None = None  # the StatefulSet of its members, unless an operator's label marks them
 
     def members(self, rest: Rest) -> list[Pod]:
-        """Return the members, sorted by name. Raises `RestError`."""
         return _members(rest, self.namespace, self.member_selector, self.owner)
 
     def labelled_pods(self, rest: Rest) -> list[Pod]:
@@ -72,14 +68,9 @@ def _members(rest: Rest, namespace: str, selector: str, owner: Application | Non
 
 
 def find(rest: Rest, namespace: str, selector: str = "") -> LabelledSystem:
-    """Return the system whose leader matches `selector`. Without a selector, look for a known operator's leader label.
+    """Return the system whose leader matches `selector`, or else has a known operator's leader label.
 
-    The other members are the pods with the same cluster label of that operator, or else those of the leader's
-    StatefulSet.
-
-    Raises:
-        NoLeaderError: There is no leader or there are several, or the other members can't be determined.
-        RestError: A request failed, or the API server rejected the selector.
+    Raises `NoLeaderError` unless there is exactly one leader, and its other members can be determined.
     """
     leaders = [pod for pod in _members(rest, namespace, selector) if selector or _convention(pod)]
     if len(leaders) != 1:
@@ -105,12 +96,10 @@ def find(rest: Rest, namespace: str, selector: str = "") -> LabelledSystem:
 
 
 def _convention(pod: Pod) -> LeaderLabel | None:
-    """Return the leader label of the known operator that marks `pod` as a leader, or None."""
     return next((convention for convention in CONVENTIONS.values() if convention.marks(pod.labels)), None)
 
 
 def _stateful_set(rest: Rest, leader: Pod) -> tuple[str, str]:
-    """Return the name and the label selector of the pod's StatefulSet."""
     owner = leader.controller
     if owner is not None and owner.kind == "StatefulSet":
         path = resource_path("apps/v1/statefulsets", leader.namespace, owner.name)
@@ -128,7 +117,6 @@ def _selector(labels: Mapping[str, str]) -> str:
 
 
 def _describe_mismatch(namespace: str, selector: str, leaders: list[Pod]) -> str:
-    """Return the error message for finding no leader or several `leaders`, with advice."""
     if leaders:
         names = ", ".join(pod.name for pod in leaders)
         return f"several pods in namespace {namespace} are leaders ({names}); give a --leader that matches only one"

@@ -38,11 +38,7 @@ def prometheus_for(
 ) -> Prometheus | None:
     """Return a client for the run's Prometheus, or None if none is known. No request is sent.
 
-    The URL is that of `--prometheus-url`, else the policy's, else the provider's. TLS settings and credentials come
-    from the policy's `prometheus` section.
-
-    Raises:
-        PrometheusError: The URL is invalid, or a certificate, a secret or the kubeconfig can't be read.
+    Raises `PrometheusError` if the URL is invalid, or a certificate, a secret or the kubeconfig can't be read.
     """
     url = named_url(settings, profile) or cluster.external_urls().prometheus
     if not url:

@@ -59,7 +59,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     on: Aim | None = None  # what a test or a plan aims the fault at
     edges: Sequence[str | NamedEdge] = ()  # EVENKEEL_EDGES: CALLER=DEPENDENCY, for the faults on dependencies
     dependencies_file: str = ""  # EVENKEEL_DEPENDENCIES_FILE: empty: evenkeel-dependencies.yaml, where it is found
-    leader: str = ""  # EVENKEEL_LEADER: the label selector of a database's leader, for the target `labelled`
+    leader: str = ""  # EVENKEEL_LEADER: the label selector of a database's leader, for the variant `labelled`
     app_url: str = ""  # EVENKEEL_APP_URL: the application's external URL; empty: the provider's
     app_header: list[str] = []  # EVENKEEL_APP_HEADER: for app_url, "Name: value" or "@FILE"
     app_ca: str = ""  # EVENKEEL_APP_CA: file with the CA of app_url; empty: the machine's trust store
@@ -170,7 +170,6 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         return cluster
 
     def samples_directory(self) -> Path:
-        """Return the absolute path of the directory for probe samples."""
         from evenkeel.chaos.safety.state import state_directory
 
         # The prober that writes them works in another directory.
@@ -184,10 +183,7 @@ def _is_disposable(provider: str, kubeconfig: str, context: str) -> bool:
 
 @cache
 def _select_namespace(requested: str, provider: str, kubeconfig: str, context: str) -> str:
-    """Return the namespace that the run is confined to, or an empty string.
-
-    The result is cached, so that a run keeps its scope to the end, even while the API is down.
-    """
+    """The result is cached, so that a run keeps its scope to the end, even while the API is down."""
     return select_namespace(clusters.open_cluster(provider, kubeconfig, context), requested)
 
 
@@ -195,11 +191,7 @@ def _select_namespace(requested: str, provider: str, kubeconfig: str, context: s
 def _load_profile(
     requested: str, policy: Path | None, relative_to: Path, provider: str, kubeconfig: str, context: str
 ) -> Profile:
-    """Return the requested or detected profile, with the policy applied.
-
-    The result is cached, so that all experiments of a process have the same limits. `relative_to` is unused, and only
-    makes the working directory part of the cache key.
-    """
+    """The cache gives all experiments of a process the same limits. `relative_to` only serves as a part of its key."""
     if requested or provider != clusters.BY_KUBECONFIG:
         return detection.select_profile(requested, {"provider": provider}, policy)
     cluster = clusters.open_cluster(provider, kubeconfig, context)
@@ -207,7 +199,6 @@ def _load_profile(
 
 
 def option_names() -> set[str]:
-    """Return the names of the options that `from_options` accepts."""
     derived = {*_FIELDS_BY_OPTION.values(), "context_named_by_user", "policy_traffic", "must_survive", "max_outage_s"}
     named_like_their_option = set(Settings.__struct_fields__) - derived - {"on", "start_directory", "environment"}
     return named_like_their_option | set(_FIELDS_BY_OPTION)
@@ -238,11 +229,7 @@ def from_options(options: Mapping[str, Any]) -> Settings:
 
 
 def from_environment(environment: Mapping[str, str] = os.environ) -> Settings:
-    """Return the settings from $KUBECONFIG, and from the variables named EVENKEEL_ plus an option's name.
-
-    Raises:
-        ValueError: A variable has an invalid value.
-    """
+    """Read $KUBECONFIG, and the variables named EVENKEEL_ plus an option's name. Raises `ValueError`."""
     variables = {name: f"EVENKEEL_{name.upper()}" for name in option_names()} | {"kubeconfig": "KUBECONFIG"}
     values: dict[str, Any] = {option: environment[name] for option, name in variables.items() if name in environment}
     # $KUBECONFIG is a default, not a choice: it does not contradict EVENKEEL_CLUSTER=lab.
@@ -258,9 +245,6 @@ def from_environment(environment: Mapping[str, str] = os.environ) -> Settings:
 
 @cache
 def _installed_services(provider: str, kubeconfig: str, context: str) -> frozenset[str]:
-    """Return NAMESPACE/NAME of each Service in the cluster.
-
-    The result is cached, because a fault may delete a Service or stop the API.
-    """
+    """Return NAMESPACE/NAME of each Service. This is cached, because a fault may delete a Service or stop the API."""
     rest = Rest.for_cluster(Settings(cluster=provider, kubeconfig=kubeconfig, context=context).open_cluster())
     return frozenset("/".join(service.key) for service in rest.items("/api/v1/services", Service))
