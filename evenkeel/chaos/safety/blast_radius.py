@@ -30,8 +30,6 @@ NON_SERVICE_OWNER_KINDS = ("DaemonSet", "Node", "Job")  # owners whose pods belo
 
 
 class Effect(Enum):
-    """What a fault does to the pods that it hits."""
-
     NONE = auto()  # they keep running, and only requests fail
     UNRESPONSIVE = auto()  # they keep running, unless a liveness probe restarts them
     RESTARTED = auto()  # their processes end, and they keep their volumes
@@ -63,17 +61,12 @@ class Footprint(msgspec.Struct, frozen=True, kw_only=True):
         return msgspec.structs.replace(self, max_pods=self.max_pods - removed)
 
     def covers(self, pods: Sequence[Pod]) -> bool:
-        """Return whether all of `pods` can be unavailable at once.
-
-        They can't if they are more than the fault picks, or if a PodDisruptionBudget protects one. Otherwise each must
-        be named in `uids`, or run on nodes that the fault can hit at once.
-        """
+        """Return whether all of `pods` can be unavailable at once."""
         if len(pods) > self.max_pods or any(_keeps_one(budget, pods) for budget in self.budgets):
             return False
         return self.covers_nodes({pod.spec.node_name or "" for pod in pods if pod.metadata.uid not in self.uids})
 
     def includes(self, pod: Pod) -> bool:
-        """Return whether `pod` is one of those that the fault may hit."""
         return pod.metadata.uid in self.uids or pod.spec.node_name in self.nodes
 
     def takes(self, pod: Pod) -> bool:
@@ -94,7 +87,6 @@ class Footprint(msgspec.Struct, frozen=True, kw_only=True):
         return most >= len(pods) and all(any(footprint.includes(pod) for footprint in together) for pod in pods)
 
     def covers_nodes(self, names: Collection[str]) -> bool:
-        """Return whether all of the named nodes can be hit at once."""
         return len(names) <= self.max_nodes and all(name in self.nodes for name in names)
 
 
@@ -123,9 +115,6 @@ def read_affected(
 
     A Service without a selector can point to pods of another namespace. It is found unless the run is `confined` to
     one namespace, or the account may not list the EndpointSlices of all.
-
-    Raises:
-        RestError: Pods or EndpointSlices could not be listed.
     """
     services: set[AffectedService] = set()
     for namespace in {footprint.namespace for footprint in footprints}:
@@ -140,7 +129,6 @@ def read_pods(rest: Rest, namespace: str) -> list[Pod]:
 
 
 def _read_slices(rest: Rest, namespace: str, confined: bool) -> list[EndpointSlice]:
-    """Return the EndpointSlices of all namespaces if possible, and otherwise those of `namespace`."""
     if not (namespace and confined):
         try:
             return rest.items("/apis/discovery.k8s.io/v1/endpointslices", EndpointSlice, timeout_s=LIST_TIMEOUT_S)
@@ -160,9 +148,8 @@ def affected(
 ) -> list[AffectedService]:
     """Return the services that one of `footprints` would leave without a Ready pod, on any one of their ports.
 
-    A footprint describes the pods that a fault hits at the same time. `others` are the footprints of other faults that
-    are in place meanwhile. A service that has no Ready pod now is left out, because the fault takes nothing from it. A
-    workload `under_test`, such as "DaemonSet shop/agent", is a service whatever its kind.
+    `others` belong to the faults that are in place meanwhile. A service that has no Ready pod now is left out, because
+    it has nothing to lose. A workload `under_test`, such as "DaemonSet shop/agent", is a service whatever its kind.
     """
     others = [other.remaining(pods) for other in others]
     ready = [pod for pod in pods if pod.ready]
@@ -211,7 +198,6 @@ def _pods_by_service_port(ready: Sequence[Pod], slices: Iterable[EndpointSlice])
 
 
 def belongs_to_job(pod: Pod) -> bool:
-    """Return whether a Job controls `pod`, which then only runs until its work is done."""
     return pod.controller is not None and pod.controller.kind == "Job"
 
 
@@ -232,6 +218,5 @@ def _pods_by_workload(ready: Sequence[Pod], under_test: Collection[str]) -> _Gro
 
 
 def _keeps_one(budget: PodDisruptionBudget, pods: Sequence[Pod]) -> bool:
-    """Return whether the budget would refuse to evict at least one of `pods`."""
     selected = sum(pod.namespace == budget.namespace and matches(budget.spec.selector, pod.labels) for pod in pods)
     return budget.status is not None and selected > budget.status.disruptions_allowed

@@ -20,13 +20,7 @@ TIMEOUT_S = 60.0
 
 
 def heal_records(cluster: Cluster, local: Sequence[HealedRun], timeout_s: float) -> list[HealedRun]:
-    """Heal all dead runs that have records in the cluster. Return those outcomes together with the `local` ones.
-
-    A run whose journal was dealt with on this machine is skipped, unless it ran on another host.
-
-    Raises:
-        RestError: The records can't be read.
-    """
+    """Heal the dead runs that have records in the cluster, and return their outcomes with the `local` ones."""
     elsewhere = {outcome.run for outcome in local if outcome.state is State.ELSEWHERE}
     skipped = {outcome.run for outcome in local} - elsewhere
     found = takeover.find(Rest.for_cluster(cluster), cluster.confined_to, everywhere=True)

@@ -36,13 +36,7 @@ class GuardError(Exception):
 
 
 class Guard:
-    """Runs a watchdog for this process for the duration of a `with` block.
-
-    with Guard(journal) as guard:
-        journal.record(...)  # from here on, the watchdog can roll the change back
-        guard.check()
-        ...  # make the change
-    """
+    """Runs a watchdog for this process. Record each change in the journal, then call `check`, and only then make it."""
 
     def __init__(self, journal: Journal, before_change: Callable[[], None] = lambda: None) -> None:
         self._before_change = before_change  # the first part of `check`
@@ -57,12 +51,10 @@ class Guard:
 
     @property
     def pid(self) -> int | None:
-        """The watchdog's process id, or None before `start`."""
         return None if self._process is None else self._process.pid
 
     @property
     def alive(self) -> bool:
-        """Whether the watchdog process is running."""
         return self._process is not None and self._process.poll() is None
 
     def start(self) -> None:
@@ -147,7 +139,6 @@ class Guard:
         self._responses.put(b"")
 
     def _next_response(self, within_s: float) -> bytes:
-        """Return the watchdog's next line. Raises `GuardError` if none arrives within `within_s` seconds."""
         try:
             line = self._responses.get(timeout=max(0.0, within_s))
         except Empty:

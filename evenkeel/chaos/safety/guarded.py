@@ -29,8 +29,6 @@ ChangeContext = Callable[[], AbstractContextManager[None]]
 
 
 class GuardedRest(Rest):
-    """An API client that calls `check` before each request other than GET."""
-
     def __init__(self, rest: Rest, check: PermissionCheck, around: ChangeContext = nullcontext) -> None:
         super().__init__(rest.client)
         self._check = check
@@ -45,8 +43,6 @@ class GuardedRest(Rest):
 
 
 class _Guarded:
-    """A proxy for a cluster that calls `check` before each of the `DISRUPTIVE_METHODS`."""
-
     def __init__(self, cluster: Cluster, check: PermissionCheck, around: ChangeContext) -> None:
         self._cluster = cluster
         self._check = check
@@ -67,8 +63,4 @@ class _Guarded:
 
 
 def guarded(cluster: Cluster, check: PermissionCheck, around: ChangeContext = nullcontext) -> Cluster:
-    """Return a proxy for `cluster` that calls `check` before each disruptive method.
-
-    The check and the method both run inside the context manager that `around` returns.
-    """
     return cast(Cluster, _Guarded(cluster, check, around))

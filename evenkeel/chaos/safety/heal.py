@@ -123,11 +123,7 @@ def _record_done(journal: Journal, entry: Entry, by: str, paused: bool) -> None:
 
 
 def _try_rollback(entry: Entry, open_cluster: ClusterOpener, incomplete: list[str]) -> str:
-    """Apply the entry's rollback. Return the error message, or an empty string on success.
-
-    It also counts as a success if the cluster no longer exists, or if the rollback could not restore everything. In the
-    latter case, what is left to do is appended to `incomplete`.
-    """
+    """Return the error message, or an empty string. A cluster that is gone, or an incomplete rollback, is no error."""
     try:
         apply_rollback(entry.rollback, open_cluster)
     except IncompleteRollbackError as error:

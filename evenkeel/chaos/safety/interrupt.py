@@ -59,7 +59,6 @@ class Interrupted(KeyboardInterrupt):
 
 
 def describe(error: BaseException) -> str:
-    """Return the reason why a run ended early, for the last line of its output."""
     return f"ended early by {error}" if isinstance(error, Interrupted) else str(error) or "interrupted"
 
 
@@ -91,10 +90,7 @@ def collected_signals() -> Iterator[Sequence[int]]:
 
 @contextmanager
 def _handling(handle: Callable[[int, FrameType | None], None]) -> Iterator[None]:
-    """Handle SIGINT and SIGTERM with `handle` during a `with` statement, and then restore the earlier handlers.
-
-    An ignored signal stays ignored. Outside the main thread this does nothing, because Python allows no handlers there.
-    """
+    """An ignored signal stays ignored. This does nothing outside the main thread, where Python allows no handlers."""
 
     def note(number: int, frame: FrameType | None) -> None:
         requests_to_end.append(number)

@@ -91,10 +91,9 @@ def refusals(
     others: Sequence[Footprint] = (),
     disposable_data: Sequence[str] = (),
 ) -> list[Refusal]:
-    """Return a refusal for each harm that a fault with these footprints may do to a workload. Raises `RestError`.
+    """Return a refusal for each harm that a fault with these footprints may do to a workload.
 
     `pods` are all pods of the footprints' namespaces. `others` are the footprints of the faults that are in place.
-    `disposable_data` is the policy's list of that name.
     """
     workloads: _Workloads = defaultdict(list)
     for pod in pods:
@@ -233,7 +232,6 @@ def _loss(footprints: Sequence[Footprint], others: Sequence[Footprint], members:
 def _erased(
     rest: Rest, owner: _Owner, loss: Loss, ended: Sequence[Pod], deleted: Sequence[Pod], workloads: _Workloads
 ) -> Iterator[Irreversible]:
-    """Refuse a `loss` that may erase the only copy of the data of the `ended` pods, of which some are `deleted`."""
     started = [pod for pod in deleted or ended if pod.status.phase != "Pending"]
     if not started:
         return

@@ -39,8 +39,6 @@ ENDING_ROLE = "ending"  # the runner, once it has been asked to end
 
 
 class Version(msgspec.Struct, frozen=True, tag="version"):
-    """The version of the journal's entries (`journal_versions.py`)."""
-
     version: int
 
 
@@ -54,8 +52,6 @@ class Opened(msgspec.Struct, frozen=True, kw_only=True, tag="opened"):
 
 
 class Entry(msgspec.Struct, frozen=True, kw_only=True, tag="change"):
-    """A record of a change that is about to be made, with its rollback."""
-
     id: int
     fault: str  # empty for the run's own objects: its namespace, its Lease and the prober's writes
     rollback: Rollback = msgspec.field(name="undo")
@@ -63,8 +59,6 @@ class Entry(msgspec.Struct, frozen=True, kw_only=True, tag="change"):
 
 
 class Undone(msgspec.Struct, frozen=True, kw_only=True, tag="undone"):
-    """A record that the entry `id` was rolled back, and by which role."""
-
     id: int
     by: str
     at: str
@@ -113,7 +107,6 @@ class Journal:
         return entry_id
 
     def done(self, entry_id: int, by: str, *, paused: bool = False) -> None:
-        """Record a completed rollback. `paused` means that the runner was paused meanwhile. Raises `JournalError`."""
         self._append(Undone(id=entry_id, by=by, at=_now(), paused=paused))
 
     def dismiss(self, entry_id: int, reason: str) -> None:
@@ -121,11 +114,9 @@ class Journal:
         self._append(Dismissed(id=entry_id, user_id=os.getuid(), host=socket.gethostname(), at=_now(), reason=reason))
 
     def opened(self) -> list[Opened]:
-        """Return the records of the processes that opened the journal, oldest first."""
         return [line for line in self._lines() if isinstance(line, Opened)]
 
     def entries(self) -> list[Entry]:
-        """Return all recorded changes, oldest first."""
         return [line for line in self._lines() if isinstance(line, Entry)]
 
     def pending(self) -> list[Entry]:
@@ -136,7 +127,6 @@ class Journal:
         return [line for line in reversed(lines) if isinstance(line, Entry) and line.id not in closed]
 
     def undone_by(self, entry_id: int) -> str | None:
-        """Return the role that first rolled back the entry, or None if none has."""
         return next((line.by for line in self._lines() if isinstance(line, Undone) and line.id == entry_id), None)
 
     def _lines(self) -> list[Line]:

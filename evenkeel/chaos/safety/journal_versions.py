@@ -24,7 +24,6 @@ _DEFAULT_MANAGER = "python-urllib3"  # the API server derives it from the User-A
 
 
 def migrated(change: Rollback, version: int) -> Rollback:
-    """Return a rollback from a journal of `version` as this release runs it."""
     if version > VERSION:  # its arguments may mean something else, so it is reported as an unknown action
         return replace(change, action=f"{change.action} of journal version {version}")
     if version == VERSION:
@@ -64,5 +63,4 @@ def restore_deployments(cluster: Cluster, namespace: str, deployments: Sequence[
 
 @rollback_action("delete-load-service")
 def delete_load_service(cluster: Cluster, namespace: str, name: str) -> None:
-    """Delete the Service through which a load test of version 0 reached the user's pods."""
     Rest.for_cluster(cluster).delete(resource_path("services", namespace, name))

@@ -34,11 +34,7 @@ class KubeconfigCache:
 
 
 def _copy(path: Path, context: str | None, impersonated_user: str) -> bytes | None:
-    """Return a self-contained copy of the kubeconfig's context, or None if the context can't be trusted any more.
-
-    That is the case if one of the kubeconfig's files is missing, if the context can't be read, or if it impersonates
-    another user than `impersonated_user`.
-    """
+    """Return a self-contained copy of the kubeconfig's context, or None if the context can't be trusted any more."""
     # `path` may list several files, and `absolute` leaves out the missing ones. Without one of its files, the same
     # context may stand for another user.
     if kubeconfig.absolute(path) != path:

@@ -127,7 +127,6 @@ class RunLease:
             raise
 
     def release(self) -> None:
-        """Stop renewing the Lease, and delete it. Raises `RestError`."""
         self.stop_renewing()
         _delete_if_held(self._rest, self.namespace, self.holder)
 
@@ -137,7 +136,6 @@ class RunLease:
             self._renewal_thread.start()
 
     def dry_run(self) -> None:
-        """Raise `RestError` if the Lease can't be created now."""
         self._write("POST", resource_path(_LEASES, self.namespace), query=DRY_RUN)
 
     def _take_existing(self) -> None:
@@ -151,10 +149,7 @@ class RunLease:
         self._ended.set()
 
     def renew(self) -> bool:
-        """Renew the Lease, and return False if another run now holds it.
-
-        API errors are ignored, because a fault may cause them.
-        """
+        """Return False if another run now holds the Lease. API errors are ignored, because a fault may cause them."""
         try:
             self._renew_once()
         except LeaseBusyError as error:
@@ -204,14 +199,7 @@ class RunLease:
 
 
 def refuse_if_held(rest: Rest, lease: VersionedLease) -> None:
-    """Raise `LeaseBusyError` if the Lease's holder is alive.
-
-    If the Lease looks expired, this takes up to `EXPIRY_CONFIRMATION_S`.
-
-    Raises:
-        LeaseBusyError: The Lease is current, or was renewed while it was watched.
-        RestError: The Lease can't be read.
-    """
+    """Raise `LeaseBusyError` if the holder is alive. If the Lease looks expired, watch it for a renewal first."""
     duration = _duration_s(lease)
     if abs(_age_s(lease)) >= duration:
         path = resource_path(_LEASES, lease.namespace or NAMESPACE, LEASE_NAME)
@@ -242,15 +230,10 @@ def refuse_if_renewed(rest: Rest, namespace: str) -> None:
 
 
 def refuse_if_overlapping(rest: Rest, namespace: str) -> None:
-    """Refuse to run a cluster-wide run and a run that is confined to a namespace at the same time.
+    """Raise `LeaseBusyError` rather than let a cluster-wide run overlap with one that is confined to a namespace.
 
-    The two keep their Leases in different namespaces, so acquiring one Lease does not exclude the other run.
-    `namespace` is where this run has its own Lease. The check is skipped if this account may not list the Leases of all
-    namespaces.
-
-    Raises:
-        LeaseBusyError: A run of the other sort is in progress.
-        RestError: The API failed for another reason than missing rights.
+    The two keep their Leases in different namespaces, so acquiring one does not exclude the other. `namespace` has this
+    run's Lease. The check is skipped if this account may not list the Leases of all namespaces.
     """
     try:
         leases = rest.items(f"/apis/{_LEASES}", VersionedLease, {"fieldSelector": f"metadata.name={LEASE_NAME}"})
@@ -273,18 +256,15 @@ def wait_for_cleanup(rest: Rest) -> None:
 
 
 def is_held_by(rest: Rest, holder: str) -> bool:
-    """Return whether `holder` holds the Lease. Raises `RestError` if it can't be read."""
     return current_holder(rest, NAMESPACE) == holder
 
 
 def current_holder(rest: Rest, namespace: str) -> str:
-    """Return the name in the Lease, or an empty string. Raises `RestError` if it can't be read."""
     lease = _read_held(rest, namespace)
     return (lease and lease.spec.holder_identity) or ""
 
 
 def _read_held(rest: Rest, namespace: str = NAMESPACE) -> VersionedLease | None:
-    """Return the Lease, or None if it does not exist or has no holder."""
     lease = rest.find(resource_path(_LEASES, namespace, LEASE_NAME), VersionedLease)
     return lease if lease is not None and lease.spec.holder_identity else None
 
@@ -304,13 +284,11 @@ def _age_s(lease: VersionedLease) -> float:
 
 
 def _now() -> str:
-    """Return the current time in Kubernetes' MicroTime format."""
     return datetime.now(UTC).isoformat(timespec="microseconds").replace("+00:00", "Z")
 
 
 @rollback_action("release-lease")
 def release(cluster: Cluster, holder: str) -> None:
-    """Delete the Lease if `holder` holds it."""
     _delete_if_held(Rest.for_cluster(cluster), run_namespace.namespace(cluster), holder)
 
 

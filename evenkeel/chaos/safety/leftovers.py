@@ -52,7 +52,6 @@ class Leftover(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def state(self) -> State:
-        """Who must roll the changes back: the live runner, its watchdog, a process on another host, or nobody."""
         if self.owner is None:
             return State.DEAD
         if not self.owner.process.on_this_host:
@@ -61,12 +60,10 @@ class Leftover(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def run(self) -> str:
-        """The run's id."""
         return self.journal.stem
 
     @property
     def cluster_name(self) -> str:
-        """The cluster's name for messages."""
         return self.cluster.get("context") or self.cluster.get("provider") or "an unknown cluster"
 
 
@@ -82,11 +79,7 @@ class HealedRun(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def find(paths: Iterable[Path]) -> list[Leftover]:
-    """Return the runs with pending rollbacks among the journals at `paths`, including runs that are still alive.
-
-    A journal has a record of each process that has opened it. The owner of a run is its runner if that is alive, or
-    else its live watchdog, or else the last process on another host. Raises `StateError` for an unsafe file.
-    """
+    """Return the runs with pending rollbacks, including those still alive. Raises `StateError` for an unsafe file."""
     leftovers = []
     for journal in map(Journal, paths):
         if pending := journal.pending():
@@ -107,7 +100,6 @@ def find(paths: Iterable[Path]) -> list[Leftover]:
 
 
 def for_cluster(leftovers: Iterable[Leftover], cluster: Cluster) -> list[Leftover]:
-    """Return the leftovers that belong to `cluster`, by its identity."""
     return [leftover for leftover in leftovers if _is_reference_to(cluster, leftover.cluster)]
 
 
@@ -219,7 +211,6 @@ def dismiss(paths: Sequence[Path], ids: Iterable[str], reason: str) -> list[Heal
 
 
 def _entries(paths: Sequence[Path], id_: str) -> list[tuple[Path, Entry]]:
-    """Return the journal entries that RUN or RUN:ENTRY names, with their journal's path. Raises `ValueError`."""
     run, colon, number = id_.partition(":")
     journals = [Journal(path) for path in paths if path.stem == run]
     entries = [

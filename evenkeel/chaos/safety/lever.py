@@ -32,8 +32,6 @@ _LABELS = {"app.kubernetes.io/managed-by": "evenkeel"}
 
 
 class Stop(msgspec.Struct, frozen=True):
-    """A pulled lever. An empty `namespace` stands for the whole cluster."""
-
     namespace: str
     by: str
     at: str
@@ -86,22 +84,16 @@ def _decoded(config_maps: list[dict[str, Any]]) -> list[Stop]:
 
 
 def is_pulled_in(rest: Rest, namespace: str) -> bool:
-    """Return whether the lever of this namespace itself is pulled. Raises `RestError`."""
     return any(stop.namespace == namespace for stop in stops(rest, namespace))
 
 
 def refuse_if_pulled(rest: Rest, confined_to: str) -> None:
-    """Raise `StoppedError` if a lever covers a run with this confinement, and `RestError` if that can't be read."""
     if pulled := stops(rest, confined_to):
         raise StoppedError(str(pulled[0]))
 
 
 def pull(rest: Rest, namespace: str, reason: str) -> None:
-    """Pull the lever of a namespace, or of the cluster if that is empty. One that is pulled already is kept.
-
-    Raises:
-        ClusterError: A request failed. The message says which runs go on.
-    """
+    """Pull the lever of a namespace, or of the cluster if that is empty. A `ClusterError` says which runs go on."""
     data = {"by": _user(rest), "at": datetime.now(UTC).strftime("%Y-%m-%d %H:%M UTC"), "reason": reason}
     try:
         _create(rest, "configmaps", namespace or CLUSTER_NAMESPACE, {"data": data})

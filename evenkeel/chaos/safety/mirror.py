@@ -20,8 +20,6 @@ WRITE_TIMEOUT_S = 10.0  # for an API server that is changing over
 
 
 class Mirror:
-    """Copies the pending entries of a journal to the cluster, while the run holds its Lease."""
-
     def __init__(self, rest: Rest, journal: Journal, run_lease: RunLease) -> None:
         self._rest = rest
         self._journal = journal

@@ -23,18 +23,14 @@ GRACE_PERIOD_S = 1.0  # for the interrupted code to reach its rollback
 
 
 class StopCondition(msgspec.Struct, frozen=True):
-    """One stop condition.
-
-    `evaluate` returns what was observed if the condition is met, and an empty string if it is not. It raises an
-    exception if it cannot tell.
-    """
+    """`evaluate` returns what it saw if the condition is met, or else an empty string. It raises if it can't tell."""
 
     name: str
     evaluate: Callable[[], str]
 
 
 class Trigger(msgspec.Struct, frozen=True):
-    """A condition that was met, or that could not be evaluated, at a reading of the monotonic clock."""
+    """A condition that was met, or that could not be evaluated."""
 
     message: str
     met: bool
@@ -58,10 +54,7 @@ def evaluate(condition: StopCondition) -> Trigger | None:
 
 
 class Monitor:
-    """Watches the stop conditions of a fault, and of any faults that are nested in it.
-
-    `trigger` is the first condition that triggered, or None.
-    """
+    """Watches the stop conditions of a fault and of those nested in it. `trigger` is the first that triggered."""
 
     def __init__(self) -> None:
         self.trigger: Trigger | None = None
@@ -115,7 +108,6 @@ class Monitor:
         self.check()
 
     def check(self) -> None:
-        """Raise `Stopped` if a condition has triggered."""
         if self.trigger is not None or self._cancelled:
             raise Stopped(self.trigger.message if self.trigger else "cancelled")
 
@@ -136,12 +128,7 @@ class Monitor:
             yield
 
     def _watch(self, condition: StopCondition, ended: threading.Event, roll_back: Callable[[], None]) -> None:
-        """Poll one condition until it triggers or `ended` is set.
-
-        Only the first trigger is recorded. The main thread is then signalled until every `watching` statement has
-        ended, repeatedly because it ignores the signal within `uninterrupted`. If that takes longer than
-        `GRACE_PERIOD_S`, a timer calls `roll_back`.
-        """
+        """After a trigger, signal the main thread repeatedly, because it ignores the signal within `uninterrupted`."""
         while (trigger := evaluate(condition)) is None:
             if clock.wait(ended, POLL_S):
                 return
@@ -162,7 +149,6 @@ class Monitor:
         left.set()
 
     def _interrupt(self, *_: object) -> None:
-        """Handle `STOP_SIGNAL`: raise `Stopped` once after a trigger, unless an `uninterrupted` block is open."""
         if self._may_interrupt and self._watches and self.trigger is not None and not self._protected:
             self._may_interrupt = False  # only once: clean-up on the way out must not be interrupted
             self.check()

@@ -22,10 +22,7 @@ _WITHOUT_IDENTITY = (*_REPLACE_AT_ONCE, "DaemonSet")
 
 
 def shared_with_successor(pod: Pod) -> list[str]:
-    """Return the volumes and identity that `pod` would share with its replacement.
-
-    An item is a description such as "claim data-db-0". The list is empty for a stateless pod.
-    """
+    """Describe the volumes and identity that `pod` would share with its replacement, such as "claim data-db-0"."""
     owner = pod.controller
     if owner is None or owner.kind in _WITHOUT_IDENTITY:
         return _written_volumes(pod)
@@ -39,11 +36,7 @@ def grace_period_s(pod: Pod, *, kill: bool = False) -> int:
 
 
 def delete_pod(rest: Rest, pod: Pod, *, kill: bool = False, missing_ok: bool = True) -> None:
-    """Delete exactly this pod with `grace_period_s`. Every pod that is not Evenkeel's own is deleted this way.
-
-    Raises:
-        RestError: The request failed.
-    """
+    """Delete exactly this pod with `grace_period_s`. Every pod that is not Evenkeel's own is deleted this way."""
     path = resource_path("pods", pod.namespace, pod.name)
     rest.delete_by_uid(path, pod.metadata.uid, grace_s=grace_period_s(pod, kill=kill), missing_ok=missing_ok)
 
@@ -94,7 +87,6 @@ def _owner(pod: Pod) -> tuple[str, str]:
 
 
 def _written_volumes(pod: Pod) -> list[str]:
-    """Describe the volumes that outlast the pod and are not read-only."""
     return list(dict.fromkeys(filter(None, (_describe_lasting(pod, volume) for volume in _writable(pod.spec)))))
 
 
@@ -106,7 +98,6 @@ def _writable(spec: PodSpec) -> list[Volume]:
 
 
 def _describe_lasting(pod: Pod, volume: Volume) -> str:
-    """Describe a volume that outlasts the pod. Return an empty string for other volumes and read-only claims."""
     if (claim := volume.persistent_volume_claim) is not None:
         return "" if claim.read_only else f"claim {claim.claim_name}"
     if volume.host_path is not None:

@@ -225,7 +225,6 @@ def _place(action: str, args: Mapping[str, Any], home: str) -> str:
 
 
 def is_allowed(step: Step, namespace: str) -> bool:
-    """Return whether a step that was found in `namespace` may be run."""
     return _place(step.action, step.args, namespace) == namespace
 
 

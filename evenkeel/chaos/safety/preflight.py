@@ -1,8 +1,4 @@
-"""Checks whether an experiment may start.
-
-The `require_…` functions return a list of refusals, which is empty if the check passes. Each refusal names the object,
-the observed value and what to do next.
-"""
+"""Checks whether an experiment may start. The `require_…` functions return no refusals if it may."""
 
 from __future__ import annotations
 
@@ -28,7 +24,7 @@ _NodeOrPod = TypeVar("_NodeOrPod", Node, Pod)
 
 
 class Refusal(msgspec.Struct, frozen=True):
-    """A reason not to start an experiment: the object, the observed value and the next step for the user."""
+    """A reason not to start an experiment."""
 
     object: str
     observed: str = msgspec.field(name="value")
@@ -64,7 +60,6 @@ class Permission(msgspec.Struct, frozen=True):
     name: str = ""  # restricts the permission to one object; empty for all
 
     def within(self, app_namespace: str) -> Permission:
-        """Return the permission with the placeholder `APP_NAMESPACE` replaced by `app_namespace`."""
         return msgspec.structs.replace(self, namespace=app_namespace) if self.namespace == APP_NAMESPACE else self
 
     def __str__(self) -> str:
@@ -74,7 +69,6 @@ class Permission(msgspec.Struct, frozen=True):
 
 
 def allow(verbs: str, resource: str, group: str = "", namespace: str = "") -> tuple[Permission, ...]:
-    """Return a permission on `resource` for each of the space-separated `verbs`."""
     return tuple(Permission(verb, resource, group, namespace) for verb in verbs.split())
 
 
@@ -86,7 +80,6 @@ class ClusterState(msgspec.Struct, kw_only=True):
 
     @classmethod
     def read(cls, rest: Rest) -> ClusterState:
-        """Read the state from the API. Raises `RestError` if a request fails."""
         selector = f"tier=control-plane,component in ({','.join(CONTROL_PLANE_COMPONENTS)})"
         return cls(
             nodes=rest.items("/api/v1/nodes", Node),
@@ -94,7 +87,6 @@ class ClusterState(msgspec.Struct, kw_only=True):
         )
 
     def without(self, nodes: Collection[str]) -> ClusterState:
-        """Return the state of the other nodes."""
         return ClusterState(
             nodes=[node for node in self.nodes if node.name not in nodes],
             control_plane=[pod for pod in self.control_plane if pod.spec.node_name not in nodes],
@@ -108,7 +100,6 @@ class ClusterState(msgspec.Struct, kw_only=True):
         )
 
     def component(self, name: str) -> list[Pod]:
-        """Return the pods of one control-plane component."""
         return [pod for pod in self.control_plane if pod.labels.get("component") == name]
 
 
@@ -117,7 +108,6 @@ def _failed(item: _NodeOrPod) -> _NodeOrPod:
 
 
 def require_healthy(cluster_state: ClusterState) -> list[Refusal]:
-    """Return a refusal for each node that is not Ready or is cordoned, and each control-plane pod that is not Ready."""
     node_advice = "repair it before running experiments; if an earlier run left it so, run `evenkeel cluster heal`"
     pod_advice = "wait until all control-plane pods are Ready, or see the pod's log"
     return [
@@ -134,10 +124,7 @@ def require_healthy(cluster_state: ClusterState) -> list[Refusal]:
 
 
 def wait_until_healthy(read: Callable[[], ClusterState], timeout_s: float) -> list[Refusal]:
-    """Wait up to `timeout_s` seconds for a healthy cluster, and return the refusals that remain.
-
-    The wait allows for an experiment that has just ended. Raises `RestError` if the cluster can't be read.
-    """
+    """Allow for an experiment that has just ended, and return the refusals that remain after `timeout_s`."""
     refusals: list[Refusal] = []
     for _ in attempts(timeout_s, every_s=0.5):
         refusals = require_healthy(read())
@@ -160,7 +147,6 @@ def _not_ready(conditions: Iterable[base.Condition | Condition] | None) -> str:
 
 
 def require_etcd_quorum(cluster_state: ClusterState, lost: Iterable[str]) -> list[Refusal]:
-    """Return a refusal if etcd would lose its quorum without the nodes in `lost`."""
     members = cluster_state.component("etcd")
     gone = set(lost)
     remaining = sum(member.ready and member.spec.node_name not in gone for member in members)
@@ -173,10 +159,7 @@ def require_etcd_quorum(cluster_state: ClusterState, lost: Iterable[str]) -> lis
 
 
 def require_surviving_nodes(cluster_state: ClusterState, lost: Iterable[str], least: int = 1) -> list[Refusal]:
-    """Return a refusal if losing the nodes `lost` would leave fewer than `least` Ready nodes of their role.
-
-    Workers and control-plane nodes are counted separately.
-    """
+    """Refuse to leave fewer than `least` Ready nodes of a role. Workers and control-plane nodes count separately."""
     gone = set(lost)
     refusals: list[Refusal] = []
     for role in {node.control_plane for node in cluster_state.nodes if node.name in gone}:
@@ -190,7 +173,6 @@ def require_surviving_nodes(cluster_state: ClusterState, lost: Iterable[str], le
 
 
 def budget_violations(read_budgets: Sequence[PodDisruptionBudget], pods: Sequence[Pod]) -> list[Refusal]:
-    """Return a refusal for each PodDisruptionBudget that does not allow the disruption of `pods`."""
     refusals = []
     for budget in read_budgets:
         hit = sum(pod.namespace == budget.namespace and matches(budget.spec.selector, pod.labels) for pod in pods)
@@ -203,7 +185,6 @@ def budget_violations(read_budgets: Sequence[PodDisruptionBudget], pods: Sequenc
 
 
 def read_budgets(rest: Rest, namespace: str) -> list[PodDisruptionBudget]:
-    """Return the PodDisruptionBudgets of a namespace. Raises `RestError` if they can't be listed."""
     return rest.items(resource_path("policy/v1/poddisruptionbudgets", namespace), PodDisruptionBudget)
 
 
@@ -238,7 +219,6 @@ def require_permissions(rest: Rest, needed: Iterable[Permission], advice: str = 
 
 
 def require_confirmation(disposable: bool, provider: str, context: str | None, named: bool) -> list[Refusal]:
-    """Return a refusal unless the cluster is disposable, or its context is `named` by an option or in the policy."""
     if disposable or named:
         return []
     advice = "name it with --context, or add it to disruption.contexts in the policy"

@@ -20,8 +20,6 @@ TERMINATION_GRACE_S = 8.0
 
 
 class Process(msgspec.Struct, frozen=True, kw_only=True):
-    """The identity of a process: its pid and start time, its host, and that host's boot id."""
-
     pid: int
     started: int  # a fingerprint of its start time; only equality means something
     host: str
@@ -37,7 +35,6 @@ class Process(msgspec.Struct, frozen=True, kw_only=True):
 
     @classmethod
     def current(cls) -> Process:
-        """Return the identity of the calling process."""
         return cls.from_pid(os.getpid())
 
     @property
@@ -89,10 +86,7 @@ def _boot() -> str:
 
 
 def context_switches(pid: int) -> int:
-    """Return the total context switches of all threads of a process, or 0 if the process is gone.
-
-    If two calls return the same number, the process has not run between them.
-    """
+    """Return a count that stays the same for as long as no thread of the process runs, or 0 if it is gone."""
     count = 0
     with suppress(psutil.NoSuchProcess):
         # Linux counts them for each thread, macOS for the whole process.

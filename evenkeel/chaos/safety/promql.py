@@ -41,7 +41,6 @@ def expression_holds(prometheus: Prometheus, query: str) -> str:
             give an empty result, which must not be taken for good news.
     """
     expression = _parse(query)
-    # For a comparison, `inputs` are the subqueries that must have data. It is None if the query computes a value.
     inputs = _filter_inputs(expression)
     if inputs is None and _has_filter(expression):
         raise ValueError(
@@ -121,7 +120,6 @@ def _placeholder(token: str, literals: list[str]) -> str:
 
 
 def _values(prometheus: Prometheus, query: str) -> list[float]:
-    """Return the current values of `query`, without NaN. Raises `PrometheusError` if there are none."""
     values = [sample.value for sample in prometheus.instant(query) if not math.isnan(sample.value)]
     if not values:
         raise PrometheusError(

@@ -38,8 +38,6 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Record(msgspec.Struct, frozen=True, kw_only=True):
-    """The steps that one run has recorded in one namespace."""
-
     version: int = VERSION
     holder: str  # the run's name in its Lease
     home: Name
@@ -64,7 +62,6 @@ def printable(text: str) -> str:
 
 
 def read(rest: Rest, namespace: str) -> dict[str, Record]:
-    """Return the records in a namespace, by run. Raises `RestError`."""
     secret = rest.find(resource_path("secrets", namespace, SECRET_NAME), _Secret)
     return {run: _decode(data, namespace) for run, data in ((secret and secret.data) or {}).items()}
 
@@ -111,8 +108,6 @@ def write(rest: Rest, namespace: str, run: str, record: Record | None) -> None:
 
 
 def remove_steps(rest: Rest, namespace: str, run: str, is_closed: Callable[[Step], bool]) -> None:
-    """Remove steps from a run's record, if it has one. Raises `RestError`."""
-
     def without_closed(record: Record | None) -> Record | None:
         return record and replace(record, steps=[step for step in record.steps if not is_closed(step)])
 

@@ -1,16 +1,10 @@
 """Rollback actions: idempotent functions that revert a change, and the records by which a journal refers to them.
 
-A journal stores the name of an action and its JSON arguments. The name is stable, so the function may be moved or
-renamed without making a journal unusable:
+A journal stores the name of an action and its JSON arguments, so the function may be moved or renamed. It never selects
+a module, and can call nothing but a registered action.
 
-    @rollback_action("uncordon-node")
-    def uncordon(cluster: Cluster, node: str) -> None: ...
-
-    journal.record("F-08", rollback(uncordon, "uncordon worker-1", cluster, {"node": "worker-1"}))
-
-The watchdog and `evenkeel cluster heal` have not imported the module that defines an action. They search Evenkeel's
-source files for the decorator line and import only that module, which keeps the watchdog quick. The name must therefore
-be a string literal. A journal never selects a module, and can call nothing but a registered action.
+The watchdog and `evenkeel cluster heal` search Evenkeel's source files for the line `@rollback_action("NAME")` and
+import only that module, which keeps the watchdog quick. The name must therefore be a string literal.
 """
 
 from __future__ import annotations
@@ -27,7 +21,6 @@ import msgspec
 from evenkeel.kube.clusters.cluster import Cluster
 
 EXTRA_PACKAGES_VARIABLE = "EVENKEEL_ROLLBACK_PACKAGES"
-"""The environment variable with further packages that define rollback actions, separated by commas."""
 
 Action = Callable[..., None]
 ActionT = TypeVar("ActionT", bound=Action)
@@ -60,9 +53,6 @@ def rollback_action(name: str) -> Callable[[ActionT], ActionT]:
     The function is called as `function(cluster, **args)`, where `cluster` is None if the journal entry names none.
     Journals outlive upgrades, so a change of `name` or of the parameters needs a step in `journal_versions.py`.
     `portable.py` decides whether another machine can run the action.
-
-    Raises:
-        ValueError: Another function is already registered as `name`.
     """
 
     def register(function: ActionT) -> ActionT:
@@ -85,11 +75,6 @@ def rollback(
     *,
     runs_user_code: bool = False,
 ) -> Rollback:
-    """Return the `Rollback` that calls `function` with `args`, and that users see as `text`.
-
-    Raises:
-        RollbackError: `function` is not a registered rollback action.
-    """
     name = next((name for name, action in _actions.items() if action is function), None)
     if name is None:
         raise RollbackError(f"{_qualified_name(function)} is not registered; decorate it with @rollback_action")
@@ -108,11 +93,6 @@ def action_modules(package: str = "evenkeel") -> dict[str, str]:
 
 
 def resolve(name: str) -> Action:
-    """Return the rollback action `name`. Its module is imported unless the action is registered already.
-
-    Raises:
-        RollbackError: There is no such action.
-    """
     for package in ("evenkeel", *filter(None, os.environ.get(EXTRA_PACKAGES_VARIABLE, "").split(","))):
         if name not in _actions and (module := action_modules(package).get(name)):
             importlib.import_module(module)
@@ -125,11 +105,6 @@ def resolve(name: str) -> Action:
 
 
 def apply_rollback(change: Rollback, open_cluster: Callable[[Mapping[str, str]], Cluster]) -> None:
-    """Revert a change by calling its rollback action. Exceptions of the action and of `open_cluster` propagate.
-
-    Raises:
-        RollbackError: The action is unknown.
-    """
     action = resolve(change.action)
     action(open_cluster(change.cluster) if change.cluster else None, **change.args)
 

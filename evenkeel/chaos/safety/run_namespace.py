@@ -24,7 +24,6 @@ PERMISSIONS = (
     *allow("create get update delete", "leases", "coordination.k8s.io", NAMESPACE),
     *allow("create list deletecollection", "configmaps", "", NAMESPACE),
 )
-"""The permissions that every run needs within the namespace."""
 
 
 def namespace(cluster: Cluster) -> str:
@@ -38,11 +37,7 @@ def create(rest: Rest, timeout_s: float = 60.0) -> None:
 
 
 def permissions(rest: Rest) -> tuple[Permission, ...]:
-    """Return the permissions needed to create and delete the namespace: none if it exists and no run created it.
-
-    Raises:
-        RestError: The namespace can't be read.
-    """
+    """Return the permissions needed to create and delete the namespace: none if it exists and no run created it."""
     existing = managed_namespace.find(rest, NAMESPACE)
     if existing is not None and not managed_namespace.created_by_run(existing):
         return ()
@@ -59,11 +54,7 @@ def created_by_a_run(rest: Rest) -> bool:
 
 @rollback_action("delete-probe-config-maps")
 def remove_writes(cluster: Cluster, run: str) -> None:
-    """Delete the ConfigMaps that a run's prober wrote, in batches: thousands can't be deleted in one request.
-
-    Raises:
-        RestError: A request failed, or ConfigMaps remain after the last batch.
-    """
+    """Delete the ConfigMaps that a run's prober wrote, in batches: thousands can't be deleted in one request."""
     query: dict[str, str | int] = {"labelSelector": f"{RUN_LABEL}={run}", "limit": DELETE_BATCH_SIZE}
     for _ in range(MAX_DELETE_BATCHES):
         try:

@@ -43,8 +43,6 @@ stops_seen: list[lever.Stop] = []
 
 
 class SafetySession:
-    """A run's rollback journal, the watchdog that monitors the run, and the run's Lease."""
-
     def __init__(self, cluster: Cluster) -> None:
         """Open the journal and start the watchdog. After an error, nothing in the cluster may be changed.
 
@@ -72,7 +70,6 @@ class SafetySession:
         self._stop: lever.Stop | None = None
         self._ended = threading.Event()
         self.start_watchdog()
-        # All experiments share the Lease and the namespace, so `clean_up` skips the journal entries in `_shared`.
         shared = [
             rollback(records.delete, "remove the record of the run's rollbacks", cluster, {"run": run}),
             rollback(lease.release, "give the Lease back", cluster, {"holder": holder}),
@@ -194,16 +191,12 @@ def prepare_start(cluster: Cluster) -> None:
 
 
 def holds_lease(cluster: Cluster) -> bool:
-    """Return whether this process has acquired the cluster's run Lease, and has not yet ended that run."""
     session = _sessions.get(cluster_key(cluster))
     return session is not None and bool(session.lease.taken)
 
 
 def for_cluster(cluster: Cluster) -> SafetySession:
-    """Return the cluster's session with a running watchdog, creating it if necessary.
-
-    Raises `GuardError`, `JournalError` or `StateError` as `SafetySession` does.
-    """
+    """Return the cluster's session with a running watchdog. This raises what `SafetySession` raises."""
     key = cluster_key(cluster)
     session = _sessions.get(key) or SafetySession(cluster)
     if not session.guard.alive:  # the watchdog was killed, so start another on the same journal
@@ -213,7 +206,6 @@ def for_cluster(cluster: Cluster) -> SafetySession:
 
 
 def end(cluster: Cluster) -> None:
-    """Roll back all changes and stop the watchdog, after the last experiment on a cluster."""
     _healed.discard(cluster_key(cluster))
     session = _sessions.pop(cluster_key(cluster), None)
     if session is not None:

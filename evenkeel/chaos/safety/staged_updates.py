@@ -20,8 +20,6 @@ PERMISSIONS = (Permission("get", "statefulsets", "apps"), Permission("get", "dae
 
 
 def refusals(rest: Rest, pods: Iterable[Pod]) -> list[Refusal]:
-    """Return a refusal for each pod that the strategy OnDelete keeps on an old revision. Raises `RestError`."""
-
     @cache
     def read(kind: str, namespace: str, name: str) -> dict[str, Any]:
         return rest.find(resource_path(f"apps/v1/{kind.lower()}s", namespace, name), dict) or {}

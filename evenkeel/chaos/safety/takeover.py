@@ -34,15 +34,12 @@ NOT_ALLOWED = "a record in namespace {} may not ask for this, so it was not run;
 
 
 class RecordedRun(msgspec.Struct, frozen=True):
-    """The records of one run, by namespace."""
-
     run: str
     home: str
     parts: dict[str, Record]
 
     @property
     def steps(self) -> list[tuple[str, Step]]:
-        """The pending steps with their namespaces, oldest first."""
         steps = [(namespace, step) for namespace, record in self.parts.items() for step in record.steps]
         return sorted(steps, key=lambda found: found[1].id)
 
@@ -53,7 +50,6 @@ class RecordedRun(msgspec.Struct, frozen=True):
 
     @property
     def holders(self) -> set[str]:
-        """The run's name in its Lease, as each record gives it."""
         return {record.holder for record in self.parts.values()}
 
     @property
@@ -68,9 +64,6 @@ def find(rest: Rest, confined_to: str, *, everywhere: bool = False) -> list[Reco
     """Return the runs with records in the namespace `confined_to`, or else the cluster-wide runs.
 
     `everywhere` adds the runs that were confined to any namespace, if this account may list Secrets.
-
-    Raises:
-        RestError: The records can't be read.
     """
     first = confined_to or NAMESPACE
     found = {first: records.read(rest, first)}
@@ -102,9 +95,6 @@ def roll_back(
     """Roll back those of `runs` that have their Lease in `home` and are dead. `everywhere` is as in `find`.
 
     To tell that a run is dead takes up to the duration of a Lease, in addition to `timeout_s`.
-
-    Raises:
-        RestError: The records can't be read.
     """
     rest = Rest.for_cluster(cluster)
 

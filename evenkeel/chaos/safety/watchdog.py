@@ -50,8 +50,6 @@ RUNNER_DIED = "the runner died"
 
 
 class Watchdog:
-    """Monitors one runner process through its heartbeats."""
-
     def __init__(self, journal: Journal, pid: int, timeout_s: float) -> None:
         self._journal = journal
         self._pid = pid
@@ -66,7 +64,6 @@ class Watchdog:
         self.open_cluster = KubeconfigCache()
 
     def watch(self) -> str:
-        """Monitor the runner until it is gone, and return `RUNNER_ENDED` or `RUNNER_DIED`."""
         try:
             runner = Process.from_pid(self._pid)
         except ProcessLookupError:
@@ -88,11 +85,7 @@ class Watchdog:
                 return RUNNER_DIED
 
     def _read(self) -> str:
-        """Process the runner's messages. Return the reason if it is gone, and otherwise an empty string.
-
-        Any message counts as a heartbeat. It also makes the watchdog load what it needs to roll back new journal
-        entries. A request to make a change is denied if the watchdog has intervened since the experiment began.
-        """
+        """Process the runner's messages, which all count as heartbeats. Return why the runner is gone, if it is."""
         data = os.read(0, 65536)
         if not data:
             return RUNNER_DIED
@@ -142,7 +135,6 @@ class Watchdog:
 
 
 def main() -> int:
-    """Run the watchdog. Return 0 if all changes are rolled back, and 1 if some could not be."""
     path, pid, timeout_s = sys.argv[1:]
     for signum in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(signum, signal.SIG_IGN)
