@@ -21,15 +21,9 @@ class UnknownFaultError(ValueError):
 
 @cache
 def all_faults() -> dict[str, Fault]:
-    """Return every fault by its id, in order of id.
-
-    Raises:
-        ValueError: Two faults have the same id.
-    """
     by_id: dict[str, Fault] = {}
     for module in pkgutil.walk_packages(faults.__path__, f"{faults.__name__}."):
         for cls in vars(importlib.import_module(module.name)).values():
-            # Only a subclass of `Fault` that sets its own `id` belongs in the catalogue.
             if not isinstance(cls, type) or not issubclass(cls, Fault) or "id" not in vars(cls):
                 continue
             if cls.id in by_id and type(by_id[cls.id]) is not cls:

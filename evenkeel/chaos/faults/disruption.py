@@ -14,7 +14,6 @@ from evenkeel.chaos.safety.preflight import Refusal
 from evenkeel.kube.objects.workload import Deployment
 
 Safeguard = Callable[[ExperimentContext, Victim], list[Refusal]]
-"""A function that returns the reasons why a victim must not be hit now."""
 Footprints = Callable[[ExperimentContext, Victim], list[Footprint]]
 
 
@@ -26,7 +25,6 @@ def victim_footprints(context: ExperimentContext, victim: Victim, effect: Effect
 
 
 def with_effect(effect: Effect) -> Footprints:
-    """Return `victim_footprints` for a fault that does not delete its victim."""
     return partial(victim_footprints, effect=effect)
 
 
@@ -53,7 +51,6 @@ def _surroundings(context: ExperimentContext, victim: Victim) -> list[Footprint]
 
 
 def victim_namespaces(victim: Victim) -> list[str]:
-    """Return the victim's namespace in a list, which is empty for a cluster-scoped victim."""
     return [victim.namespace] if victim.namespace else []
 
 
@@ -63,30 +60,23 @@ class FaultDisruption:
 
     safeguards: tuple[Safeguard, ...] = ()
     footprints: Footprints = victim_footprints
-    """A function that returns the sets of pods that fail at the same time. It may raise `ClusterError`."""
+    """The sets of pods that fail at the same time. It may raise `ClusterError`."""
     namespaces: Callable[[Victim], Collection[str]] = victim_namespaces
-    """A function that returns the namespaces that the fault changes. Disruption must be permitted in each."""
+    """The namespaces that the fault changes. Disruption must be permitted in each."""
     may_delete_pods: bool = True
     """Whether pods may be deleted even if `footprints` can't tell which."""
     worst_case: Footprints = _surroundings
-    """A function that returns all pods that may be deleted then: by default those of the victim's node or namespace."""
+    """All pods that may be deleted then: by default those of the victim's node or namespace."""
     lasting_damage: Callable[[ExperimentContext, Sequence[str]], Iterable[Refusal]] = lambda *_: ()
     """A function that refuses what can't be undone and `footprints` don't show, given the policy's disposable data."""
     only_pods: bool = False
     """Whether nodes and the control plane are left alone, although the fault needs rights beyond one namespace."""
     total_loss: str = ""
-    """A description of what the fault takes down entirely, or an empty string. A fault with a total loss runs only if
-    the profile lists the fault under `disruption.beyond`.
-    """
+    """What the fault takes down entirely, if anything. Such a fault runs only if `disruption.beyond` lists it."""
     stopped_probes: Set[str] = frozenset()
     """The kinds of probe that must fail while the fault is in place. Their outage is reported and has no limit."""
     loses_writes: bool = False
     """Whether API writes that are acknowledged during the injection may be lost, as in a restore from a backup."""
 
     def refusals(self, context: ExperimentContext, victim: Victim) -> list[Refusal]:
-        """Run all safeguards, and return their reasons why `victim` must not be hit now.
-
-        Raises:
-            RestError: A request to the API server failed.
-        """
         return [refusal for safeguard in self.safeguards for refusal in safeguard(context, victim)]

@@ -16,12 +16,7 @@ PERMISSION = Permission("get", "leases", "coordination.k8s.io", "kube-system")
 
 
 def leader(context: ExperimentContext, component: str) -> Victim:
-    """Return the process that leads a component. Its UID is the holder identity of the Lease.
-
-    Raises:
-        NoVictimError: The Lease has no holder.
-        RestError: The Lease could not be read.
-    """
+    """Return the process that leads a component. Its UID is the holder identity of the Lease."""
     holder = context.lease(component).spec.holder_identity
     if not holder:
         raise NoVictimError(f"Lease kube-system/{component} has no holder; wait for a leader")
@@ -43,21 +38,18 @@ def components_led_from(context: ExperimentContext, node: str) -> list[str]:
 
 
 def takeover(observation: Observation, component: str) -> Change | None:
-    """Return the first change since the injection that gave a component's Lease another holder, if there was one."""
     # `old` and `new` are pairs of the Lease's holder and its number of transitions.
     changes = (change for change in observation.changes_to(f"lease/{component}") if change.old and change.new)
     return next((change for change in changes if change.new[0] not in ("", change.old[0])), None)
 
 
 def takeover_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return one takeover step for each component. A step is required if the component's leader is on the victim."""
     steps = []
     for component in ELECTED_COMPONENTS:
         change = takeover(observation, component)
         text = f"another {component} leads"
         if change:
             text = f"{component} on {holder_hostname(change.new[0])} took over"
-        # Naming the poller that observes a step makes the step required. A step without one is optional.
         poller = LEASES if component in observation.victim.leader_of else ""
         steps.append(
             RecoveryStep("acted", change.at if change else None, "takeover", text, component=component, poller=poller)
@@ -66,7 +58,6 @@ def takeover_steps(observation: Observation) -> list[RecoveryStep]:
 
 
 def require_standby(context: ExperimentContext, victim: Victim, component: str = "") -> list[Refusal]:
-    """Return a refusal unless `component`, by default the victim's name, has a Ready instance on another node."""
     component = component or victim.name
     if any(pod.ready and pod.spec.node_name != victim.node for pod in context.cluster_state().component(component)):
         return []

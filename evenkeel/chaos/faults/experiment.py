@@ -1,4 +1,4 @@
-"""What an experiment does: which fault it injects, on which target, and how long it observes."""
+"""What an experiment does: which fault it injects, in which variant, and how long it observes."""
 
 from __future__ import annotations
 

@@ -83,7 +83,6 @@ def relative_path(fault: Fault) -> Path:
 
 
 def render(fault: Fault) -> str:
-    """Return the YAML text of the fault's file, without the arguments that have their defaults."""
     arguments = msgspec.to_builtins(catalogue.default_experiment(fault))
     name, title = arguments.pop("name"), arguments.pop("title")
     values = {"name": name, "arguments": _one_line(arguments | {"fault": name})}
@@ -107,7 +106,6 @@ def _one_line(arguments: Mapping[str, object]) -> str:
 
 
 def document(fault: Fault) -> dict[str, Any]:
-    """Return the content of the fault's file, without reading experiments/."""
     return dict(yaml.safe_load(render(fault)))
 
 

@@ -24,9 +24,7 @@ from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.kube.clusters.cluster import ClusterError
 
 Evidence = Mapping[str, Any]
-"""Readings that show whether a fault took effect, such as `{"boot id of worker-1": "…"}`. Each key describes its value.
-A fault should choose values that nothing else changes.
-"""
+"""Readings that nothing but the fault should change, such as `{"boot id of worker-1": "…"}`."""
 
 _DEFAULTS = Experiment(fault="", variant="")
 
@@ -47,29 +45,21 @@ class UnprovenError(ClusterError):
 
 @dataclass(frozen=True, kw_only=True)
 class BlockEnd:
-    """The time limit and other context that `Fault.finish` gets at the end of a fault's block."""
-
     timeout_s: float
     check: Callable[[], None]
-    """A function to call repeatedly while waiting. It raises an exception if the wait must end early."""
+    """Call this repeatedly while waiting. It raises an exception if the wait must end early."""
     next_fault: float
-    """The monotonic time at which a fault of another kind was first injected within this block, or infinity."""
+    """When a fault of another kind was first injected within this block, or infinity."""
 
 
 class EscapeWatch(Protocol):
     """Watches for pods or traffic that a fault should cover but misses, such as a pod that started later."""
 
     def poll(self) -> None:
-        """Record the cluster's current state. This is called every second and before `describe`.
-
-        Raises `ClusterError` if the cluster can't be read.
-        """
+        """Record the cluster's state, or raise `ClusterError`. This is called every second and before `describe`."""
 
     def describe(self) -> str:
-        """Return a message about what the fault has missed since the injection, with advice, or an empty string.
-
-        Raises `ClusterError` if the cluster can't be read.
-        """
+        """Return what the fault has missed so far, with advice, or an empty string. Raises `ClusterError`."""
 
 
 @dataclass(frozen=True)
@@ -77,26 +67,18 @@ class Persistence:
     """How to tell that a fault is still in place. A block can't pass if its fault has ended before the rollback."""
 
     is_in_place: Callable[[ExperimentContext, Victim], bool] | None = None
-    """A function that returns whether the fault is still in place. It is needed if the cluster's recovery can change
-    the fault's evidence. Without this function, the fault counts as in place while `Fault.verify` still succeeds.
-    """
+    """This is needed if the recovery can change the evidence. Without it, `Fault.verify` must still succeed."""
     ends_by_itself: Callable[[ExperimentContext, Victim], bool] = lambda context, victim: False
-    """A function that returns whether the fault is designed to end before the rollback. Such a fault can run as an
-    experiment, but not in a test's block.
-    """
+    """A fault that is designed to end before the rollback can run as an experiment, but not in a test's block."""
     keeps_disrupting: bool = True
-    """Whether the fault disrupts for as long as it is in place. This is False for a drain, for example: the evictions
-    cause the outage, and the cordon that stays in place is harmless.
-    """
+    """This is False for a drain, for example: the evictions cause the outage, and the cordon that stays is harmless."""
     escapes: Callable[[ExperimentContext, Victim], EscapeWatch] | None = None
-    """A function that creates the fault's `EscapeWatch`, if pods or traffic can escape the fault."""
+    """This is needed if pods or traffic can escape the fault."""
     why_no_effect: Callable[[Victim, Evidence], tuple[str, bool]] | None = None
-    """A function that returns what the fault has not affected so far, and whether it has affected anything.
+    """What the fault has not affected so far, and whether it has affected anything.
 
-    It is for a fault that has an effect only when there is traffic, which a test may send at any time within the block.
-    If the function still returns a reason just before the rollback, the fault is not proven. Its arguments are the
-    victim, the latest evidence, and whether a test's own assertions judge the fault. Those assertions rely on every
-    part of the fault having had an effect.
+    This is for a fault that needs traffic, which a test may send at any time within the block. If a reason remains just
+    before the rollback, the fault is not proven.
     """
 
 
@@ -111,11 +93,9 @@ class Fault(ABC):
     title: str  # the action, in lower case: "kill a pod"
     variants: ClassVar[Mapping[str, str]]  # the values of --target with their meanings; the first is the default
     application_variants: Collection[str] = ()
-    """The variants that test the application. With these variants, a victim is refused if it includes none of the
-    application's Ready pods.
-    """
+    """With these variants, a victim is refused if it includes none of the application's Ready pods."""
     control_plane_variants: Collection[str] = ()
-    """The variants that test the control plane. Only for these is the Kubernetes API probed at the full rate."""
+    """Only with these variants is the Kubernetes API probed at the full rate."""
     aims: Collection[type[Aim]] = ()
     """The kinds of object at which the fault can be aimed. `select` must then return what `context.on` names."""
     choosing_variants: Collection[str] = ()
@@ -186,11 +166,7 @@ class Fault(ABC):
 
     @abstractmethod
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        """Inject the fault into the victim.
-
-        Raises:
-            ClusterError: The injection failed, possibly after changing something.
-        """
+        """Raises `ClusterError` if the injection fails, possibly after changing something."""
 
     @abstractmethod
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
@@ -209,7 +185,6 @@ class Fault(ABC):
 
 
 def experiment_of(fault: Fault) -> Experiment:
-    """Return an experiment on the fault's first variant, with the fault's id as its name."""
     return Experiment(
         name=fault.id,
         title=fault.title.capitalize(),
@@ -222,9 +197,6 @@ def experiment_of(fault: Fault) -> Experiment:
 
 
 def all_changed(before: Evidence, after: Evidence, *, to: Collection[str] = ()) -> bool:
-    """Return whether every value of `before` is different in `after`. The result is False if `before` is empty.
-
-    If `to` is given, every value of `after` must also be one of the values in `to`.
-    """
+    """Return whether `before` has values and each differs in `after`, where all must be among `to` if it is given."""
     changed = bool(before) and all(after.get(key) != value for key, value in before.items())
     return changed and (not to or set(after.values()) <= set(to))

@@ -80,8 +80,6 @@ class NoOtherRestarts:
 
 
 class Stage(Enum):
-    """The point in an experiment at which an audit runs."""
-
     BEFORE_INJECTION = auto()
     BEFORE_EFFECT = auto()  # after the injection, and before the verification
     IN_EFFECT = auto()
@@ -100,10 +98,8 @@ CheckT = TypeVar("CheckT", bound=FaultCheck)
 
 
 def by_type(checks: Sequence[FaultCheck], check_type: type[CheckT]) -> list[CheckT]:
-    """Return the checks of one type, in order."""
     return [check for check in checks if isinstance(check, check_type)]
 
 
 def audited_controls(checks: Sequence[FaultCheck], stage: Stage) -> list[str]:
-    """Return the ids of the controls that must detect the fault at `stage`."""
     return [check.control for check in by_type(checks, AuditDetects) if check.stage is stage]

@@ -19,7 +19,7 @@ MAX_HANGING_REQUEST_FRACTION = 0.05  # of the requests that fail
 
 
 class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
-    """The probe results and timestamps of one fault, in monotonic seconds. An event that did not happen is `NEVER`."""
+    """The samples and timestamps of one fault."""
 
     fault: str  # the fault's id
     profile: Profile
@@ -34,7 +34,6 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
     def of(
         cls, fault: str, profile: Profile, samples: Mapping[str, Sequence[Sample]], times: FaultTimes
     ) -> InjectionRecord:
-        """Return the record of a fault with these times."""
         return cls(
             fault=fault,
             profile=profile,
@@ -51,7 +50,6 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
         return self.sent(probe_name, self.proven, self.rollback_started)
 
     def sent(self, probe_name: str, begin: float, end: float) -> list[Sample]:
-        """Return the evaluable samples of `probe_name` that started at or after `begin` and finished by `end`."""
         return [sample for sample in self._evaluable_samples(probe_name) if sample.start >= begin and sample.end <= end]
 
     def recovery_time(self, probe_name: str) -> float | None:
@@ -72,11 +70,7 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
         return self.profile.budget(self.fault, name)
 
     def check_recovery(self, probe_name: str) -> Check:
-        """Check that a probe that the fault had stopped responded again within the policy's limit `return`.
-
-        The limit runs from the start of the rollback. The check is unknown if the probe was not being probed when the
-        limit expired.
-        """
+        """Check that a probe succeeded again within the policy's limit `return` after the rollback began."""
         recovered_after_s = self.recovery_time(probe_name)
         limit_s = self.limit("return")
         name = f"{probe_name}-return"
@@ -92,14 +86,14 @@ class InjectionRecord(msgspec.Struct, frozen=True, kw_only=True):
             return checked(name, None, message)
         message = f"{probe_name} responds again {recovered_after_s:.2f} s after the rollback began, limit {limit_s:g} s"
         gap_s = recovered_after_s - max((at for at in probe_times if at < recovered_after_s), default=0.0)
-        # If the limit expired during a gap in the probing, the probe may have recovered in time.
+        # If the limit expired during a gap between samples, the probe may have recovered in time.
         if recovered_after_s - gap_s <= limit_s < recovered_after_s and gap_s > MAX_IGNORED_GAP_S:
             return checked(name, None, f"{message}; it was not probed in the {gap_s:.1f} s before that")
         check = checked(name, recovered_after_s <= limit_s, message)
         return msgspec.structs.replace(check, seconds=round(recovered_after_s, 3), budget_s=limit_s)
 
     def check_rejected(self, probe_name: str, *, propagation_s: float = 0.0) -> Check:
-        """Check that every request to `probe_name` was rejected while the fault was in place.
+        """Check that every request of a probe was rejected while the fault was in place.
 
         Requests in the first `propagation_s` seconds after the proof are ignored: some servers may not be affected yet.
         The check is unknown if no request ended for more than `MAX_POLL_GAP_S`, because one might have succeeded then.

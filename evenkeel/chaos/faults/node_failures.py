@@ -30,12 +30,6 @@ CONTROL_PLANE_PERMISSIONS = (etcd.PERMISSION, elections.PERMISSION)
 
 
 def busiest_worker(context: ExperimentContext) -> Victim:
-    """Return the worker with the most Ready pods of the application.
-
-    Raises:
-        NoVictimError: No worker runs a Ready pod of the application.
-        RestError: A request to the API server failed.
-    """
     hosts = [pod.spec.node_name for pod in context.app_pods() if pod.ready]
     # A run that is confined to one namespace does not read nodes, so every host counts as a worker.
     workers = (
@@ -49,7 +43,6 @@ def busiest_worker(context: ExperimentContext) -> Victim:
 
 
 def chosen_node(context: ExperimentContext) -> Victim:
-    """Return the node at which the fault is aimed, or else the `busiest_worker`."""
     if isinstance(context.on, NamedNode):
         return with_lost_replica_count(context, Victim("Node", context.on.name, nodes=(context.on.name,)))
     return busiest_worker(context)
@@ -69,14 +62,12 @@ def named_with_leaders(context: ExperimentContext, on: NamedNode | NamedZone, ki
 
 
 def is_control_plane(context: ExperimentContext, name: str) -> bool:
-    """Return whether the node with this name belongs to the control plane. Raises `RestError`."""
     return any(node.control_plane for node in context.nodes() if node.name == name)
 
 
 def nodes_with_leaders(
     context: ExperimentContext, nodes: Sequence[str], etcd_leader: str, kind: str = "Node", name: str = ""
 ) -> Victim:
-    """Return the victim for nodes that fail together, with the components whose leaders run on them."""
     led = [component for node in nodes for component in elections.components_led_from(context, node)]
     roles = ["leads etcd" if etcd_leader in nodes else "follows in etcd", *(f"leads {component}" for component in led)]
     return Victim(kind, name or ", ".join(nodes), nodes=tuple(nodes), reason=", ".join(roles), leader_of=tuple(led))
@@ -101,11 +92,6 @@ def control_plane_node(context: ExperimentContext, *, leads_etcd: bool) -> Victi
 
 
 def with_lost_replica_count(context: ExperimentContext, victim: Victim) -> Victim:
-    """Return `victim` with `replicas` set to the number of the application's Ready pods on its nodes.
-
-    Raises:
-        RestError: The pods could not be listed.
-    """
     ready = [pod for pod in context.app_pods() if pod.ready]
     count = sum(pod.spec.node_name in victim.nodes for pod in ready)
     share = f"runs {count} of {len(ready)} Ready pods of {context.app}" if context.app else ""
@@ -113,7 +99,6 @@ def with_lost_replica_count(context: ExperimentContext, victim: Victim) -> Victi
 
 
 def require_spare_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return refusals if etcd would lose its quorum, or too few nodes would remain, without the victim's nodes."""
     cluster_state = context.cluster_state()
     return [*require_etcd_quorum(cluster_state, victim.nodes), *require_surviving_nodes(cluster_state, victim.nodes)]
 
@@ -129,12 +114,10 @@ POWER_DISRUPTION = FaultDisruption(safeguards=(require_spare_nodes,), footprints
 
 
 def boot_ids(context: ExperimentContext, victim: Victim) -> Evidence:
-    """Return the kernel's boot id for each of the victim's nodes, or "off"."""
     return {f"boot id of {node}": context.cluster.boot_id(node) or "off" for node in victim.nodes}
 
 
 def are_off(context: ExperimentContext, victim: Victim) -> bool:
-    """Return whether each of the victim's machines is off, or has left the cluster."""
     return all(not context.cluster.boot_id(node) or context.cluster.is_gone(node) for node in victim.nodes)
 
 
@@ -147,12 +130,10 @@ def have_rebooted(before: Evidence, after: Evidence) -> bool:
 
 
 def power_off(context: ExperimentContext, victim: Victim) -> None:
-    """Cut the power of all the victim's nodes at the same time."""
     run_concurrently(context.cluster.power_off, victim.nodes)
 
 
 def power_on_rollback(context: ExperimentContext, victim: Victim) -> Rollback:
-    """Return the rollback that powers the victim's nodes on."""
     text = f"switch {', '.join(victim.nodes)} on again"
     return rollback(power_on, text, context.cluster, {"nodes": list(victim.nodes)})
 
@@ -175,35 +156,24 @@ def readiness_steps(observation: Observation) -> list[RecoveryStep]:
 
 
 def failure_steps(observation: Observation, *, timed: bool = True) -> list[RecoveryStep]:
-    """Return the steps after a node failure: leader takeovers, node readiness and the replacement of pods.
-
-    `timed` says whether the replacement of the victim's replicas has a time limit.
-    """
+    """`timed` says whether the replacement of the victim's replicas has a time limit."""
     replaced = replacements.replacement_steps(observation, required=observation.victim.replicas > 0, timed=timed)
     return [*elections.takeover_steps(observation), *readiness_steps(observation), *replaced]
 
 
 def untimed_failure_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return `failure_steps` without a time limit for the replacement of pods."""
     return failure_steps(observation, timed=False)
 
 
 def all_nodes_became_not_ready(observation: Observation) -> bool:
-    """Return whether every node of the victim has become NotReady since the injection.
-
-    If the leading controller manager failed with the victim, this happens only after another one has taken over.
-    """
+    """If the leading controller manager failed with the victim, this holds only after another one has taken over."""
     return all(step.at is not None for step in readiness_steps(observation) if step.kind == "detected")
 
 
 def wait_until_healthy(
     find_problems: Callable[[], Sequence[str]], timeout_s: float, settle_s: float, after: str
 ) -> None:
-    """Wait until `find_problems` has returned nothing for `settle_s` seconds. `after` names the event for the error.
-
-    Raises:
-        ClusterError: That did not happen within `timeout_s` seconds.
-    """
+    """Wait until `find_problems` has returned nothing for `settle_s`, or raise a `ClusterError` that names `after`."""
     healthy_since: float | None = None
     problems: Sequence[str] = ()
     for _ in attempts(timeout_s, every_s=0.2):

@@ -14,11 +14,6 @@ BACKUP_DIRECTORY = "/etc/kubernetes/evenkeel"
 
 
 def shell(cluster: Cluster, node: str, command: str, timeout_s: float = 30.0, stdin: str | None = None) -> str:
-    """Run a shell command on a node and return its standard output.
-
-    Raises:
-        ClusterError: The command failed or timed out.
-    """
     result = cluster.exec(node, ["sh", "-c", command], timeout_s=timeout_s, stdin=stdin)
     if result.returncode:
         error = result.stderr.strip()[-200:] or result.returncode
@@ -27,7 +22,6 @@ def shell(cluster: Cluster, node: str, command: str, timeout_s: float = 30.0, st
 
 
 def back_up(cluster: Cluster, node: str, path: str) -> None:
-    """Copy a file to the backup directory, unless it already has a backup."""
     backup = _backup_path(path)
     shell(cluster, node, f"mkdir -p -m 700 {BACKUP_DIRECTORY} && if [ ! -e {backup} ]; then cp -p {path} {backup}; fi")
 
@@ -40,13 +34,11 @@ def replace_file(cluster: Cluster, node: str, path: str, text: str) -> None:
 
 
 def restore_backup(cluster: Cluster, node: str, path: str) -> None:
-    """Move the backup of a file back into place, if there is one."""
     backup = _backup_path(path)
     shell(cluster, node, f"if [ -e {backup} ]; then mv {backup} {path}; fi && (rmdir {BACKUP_DIRECTORY} 2>&- || :)")
 
 
 def discard_backup(cluster: Cluster, node: str, path: str) -> None:
-    """Delete the backup of a file and keep its current content."""
     shell(cluster, node, f"rm -f {_backup_path(path)}; rmdir {BACKUP_DIRECTORY} 2>&- || :")
 
 

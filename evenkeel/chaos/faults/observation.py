@@ -13,7 +13,7 @@ from evenkeel.chaos.history.observer import Change
 
 
 class Observation(msgspec.Struct, frozen=True):
-    """The state changes that were observed around a victim. Times are seconds on the monotonic clock."""
+    """The state changes that were observed around a victim."""
 
     context: ExperimentContext
     victim: Victim
@@ -22,11 +22,9 @@ class Observation(msgspec.Struct, frozen=True):
 
     @property
     def after_injection(self) -> list[Change]:
-        """All changes since the injection."""
         return [change for change in self.changes if change.at > self.injected]
 
     def changes_to(self, key: str) -> list[Change]:
-        """Return the changes of one key, such as "node/worker-1", since the injection."""
         return [change for change in self.after_injection if change.key == key]
 
     def states(self, key: str) -> list[tuple[float, Any]]:

@@ -25,7 +25,7 @@ class Poll:
 
 @dataclass(frozen=True)
 class Send:
-    """An observer that sends requests to further probes."""
+    """An observer that adds probes to the experiment's default ones."""
 
     create_probes: Callable[[ExperimentContext], Sequence[Probe]]
 
@@ -58,32 +58,20 @@ FaultObserver = Poll | Send | Write | Steps | Until
 
 
 def pollers(observers: Sequence[FaultObserver], context: ExperimentContext) -> list[Poller]:
-    """Return the pollers of the `Poll` observers."""
     created = [observer.create_poller(context) for observer in observers if isinstance(observer, Poll)]
     return [poller for poller in created if poller is not None]
 
 
 def further_probes(observers: Sequence[FaultObserver], context: ExperimentContext) -> list[Probe]:
-    """Return the probes of the `Send` observers.
-
-    Raises:
-        RestError: A request to the API server failed.
-    """
     probes = [observer for observer in observers if isinstance(observer, Send)]
     return [request for probe in probes for request in probe.create_probes(context)]
 
 
 def write_url(observers: Sequence[FaultObserver], context: ExperimentContext) -> str:
-    """Return the URL that the first `Write` observer writes to; empty if there is none.
-
-    Raises:
-        RestError: A request to the API server failed.
-    """
     return next((observer.find_url(context) for observer in observers if isinstance(observer, Write)), "")
 
 
 def recovery_steps(observers: Sequence[FaultObserver], observation: Observation) -> list[RecoveryStep]:
-    """Return the steps of all `Steps` observers, in the order of the observers."""
     return [step for observer in observers if isinstance(observer, Steps) for step in observer.find(observation)]
 
 

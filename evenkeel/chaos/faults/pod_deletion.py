@@ -63,24 +63,17 @@ def delete_pods(context: ExperimentContext, victim: Victim) -> None:
 
 
 def dry_run(context: ExperimentContext, victim: Victim) -> None:
-    """Raise `RestError` if the cluster would reject the deletion of one of the victim's pods."""
     for name in victim.names:
         # The API server reads the options from the body if there is one, and otherwise from the query.
         context.rest.delete(resource_path("pods", victim.namespace, name), DRY_RUN, {"dryRun": ["All"]})
 
 
 def system_pods(context: ExperimentContext, selector: str) -> list[Pod]:
-    """Return the pods in kube-system that match a label selector, in order of name.
-
-    Raises:
-        RestError: The pods could not be listed.
-    """
     pods = context.rest.items(resource_path("pods", SYSTEM_NAMESPACE), Pod, {"labelSelector": selector})
     return sorted(pods, key=lambda pod: pod.name)
 
 
 def system_pod_observers(selector: str) -> tuple[FaultObserver, ...]:
-    """Return the observers that follow the replacement of the pods in kube-system that match a label selector."""
     return (
         Poll(lambda context: pod_poller(context, SYSTEM_NAMESPACE, selector)),
         Steps(lambda observation: replacements.replacement_steps(observation, selector)),

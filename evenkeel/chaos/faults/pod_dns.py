@@ -43,11 +43,6 @@ def resolves(context: ExperimentContext, dial_path: str = "") -> bool:
 
 
 def require_baseline(context: ExperimentContext) -> None:
-    """Check that DNS works and can be measured before a fault that affects it.
-
-    Raises:
-        NoVictimError: The application does not serve /dial, or DNS already fails.
-    """
     try:
         resolved = resolves(context)
     except RestError as error:

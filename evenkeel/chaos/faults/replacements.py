@@ -27,12 +27,7 @@ def failed_pods(observation: Observation, selector: str = "") -> list[AppPod]:
 
 
 def event_times(observation: Observation, selector: str = "") -> dict[str, float]:
-    """Return the monotonic time of each replacement event that has happened.
-
-    The events are `POD_NOT_READY_EVENT` (a failed pod is unready, restarted or deleted), `REPLACEMENT_CREATED_EVENT` (a
-    new pod exists), `ALL_PODS_DELETED_EVENT` (every failed pod is deleted) and `REPLICAS_RESTORED_EVENT` (as many pods
-    are Ready as before). A failed pod whose status is merely stale does not count as Ready.
-    """
+    """Return the time of each replacement event so far. A failed pod whose status is merely stale is not Ready."""
     times: dict[str, float] = {}
     undetected = {pod.uid: pod for pod in failed_pods(observation, selector)}
     if not undetected:
@@ -43,7 +38,6 @@ def event_times(observation: Observation, selector: str = "") -> dict[str, float
     ready_before = sum(pod.ready for pod in changes[0].old)
     for change in changes:
         current = {pod.uid: pod for pod in change.new or ()}
-        # A failed pod is undetected while its status still shows it as Ready and not restarted.
         undetected = {
             uid: pod
             for uid, pod in undetected.items()
@@ -63,7 +57,6 @@ def event_times(observation: Observation, selector: str = "") -> dict[str, float
 
 
 def endpoint_removal_steps(observation: Observation, pods: Collection[str]) -> list[RecoveryStep]:
-    """Return a step for each Service that had all `pods` as endpoints, with the time when the last of them left."""
     steps = []
     for key in sorted({change.key for change in observation.after_injection if change.key.startswith("endpoints/")}):
         if pods and set(pods) <= set(observation.changes_to(key)[0].old or ()):

@@ -17,13 +17,10 @@ class Requirements:
 
     capabilities: Set[Capability] = frozenset()
     variant_capabilities: Mapping[str, Set[Capability]] = field(default_factory=dict)
-    """Further capabilities for some of the fault's variants."""
     permissions: tuple[Permission, ...] = ()
     """The permissions beyond those that every experiment needs."""
     why_not_applicable: Callable[[ExperimentContext], str] | None = None
-    """A function that returns why the fault does not apply, such as a database that is not deployed. It returns an
-    empty string if the fault applies.
-    """
+    """Why the fault does not apply, such as a database that is not deployed, or an empty string."""
     setup: Callable[[ExperimentContext, Victim], None] | None = None
     """A function that creates the objects that the fault hits. The rollback is recorded first and removes them."""
     dry_run: Callable[[ExperimentContext, Victim], None] | None = None
@@ -32,7 +29,6 @@ class Requirements:
     """Whether the fault hits the edges that `--edge` names. Their callers are then probed too."""
 
     def capabilities_for(self, variant: str) -> frozenset[Capability]:
-        """Return all capabilities that the fault needs for one of its variants."""
         return frozenset({*self.capabilities, *self.variant_capabilities.get(variant, ())})
 
     @property

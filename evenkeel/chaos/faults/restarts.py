@@ -1,7 +1,4 @@
-"""The shared parts of faults that kill a container, which the kubelet then restarts. They need no rollback.
-
-A recovery step is required if it names a `poller`, and optional otherwise. `objective` names its limit in the policy.
-"""
+"""The shared parts of faults that kill a container, which the kubelet then restarts. They need no rollback."""
 
 from __future__ import annotations
 
@@ -21,26 +18,18 @@ from evenkeel.kube.objects.pod import ContainerStatus
 RESTART_OBJECTIVE = "restart"
 
 PodState = AppPod | StaticPod
-"""The state of a pod in one poll."""
 
 
 def container_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
-    """Return the id and the restart count of the victim's container."""
     status = container_status(context, victim)
     return {f"id of container {status.name}": status.container_id, "restarts": status.restart_count}
 
 
 def was_restarted(before: Evidence, after: Evidence) -> bool:
-    """Return whether `container_evidence` shows a new container and a higher restart count."""
     return all_changed(before, after) and all(after[key] > before[key] for key in before if key.startswith("restarts"))
 
 
 def container_status(context: ExperimentContext, victim: Victim) -> ContainerStatus:
-    """Return the status of the victim's container, as its kubelet reports it.
-
-    Raises:
-        ClusterError: The pod has no such container at the moment.
-    """
     pod = context.pod(victim.namespace, victim.name)
     for status in (pod.status.container_statuses if pod else None) or ():
         if status.name == victim.container and status.container_id:
@@ -63,18 +52,15 @@ def static_pod_steps(observation: Observation) -> list[RecoveryStep]:
 
 
 def app_pod_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the restart steps of each of the victim's pods, which must be Ready again in time."""
     return [step for pod in observation.victim.by_pod() for step in _pod_steps(replace(observation, victim=pod))]
 
 
 def pod_changes(observation: Observation) -> list[Change]:
-    """Return the changes to the pods of each targeted application since the injection."""
     keys = {f"pods/{app_context.app_name}" for app_context in targeted(observation.context)}
     return [change for change in observation.after_injection if change.key in keys]
 
 
 def _pod_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the restart steps of a single pod of the application. Only the last, being Ready again, is required."""
     transitions = []
     for change in pod_changes(observation):
         old = {pod.uid: pod for pod in change.old or ()}.get(observation.victim.uid)
@@ -88,10 +74,6 @@ def _pod_steps(observation: Observation) -> list[RecoveryStep]:
 def _steps(
     observation: Observation, transitions: Sequence[tuple[float, PodState, PodState]]
 ) -> tuple[RecoveryStep, RecoveryStep, RecoveryStep]:
-    """Return three optional steps: the pod became unready, was restarted, and was Ready again after the restart.
-
-    Each transition is `(time, old state, new state)`.
-    """
     not_ready = next((at for at, old, new in transitions if old.ready and not new.ready), None)
     restarted = next((at for at, old, new in transitions if new.restarts > old.restarts), None)
     ready = next((at for at, _, new in transitions if restarted is not None and at >= restarted and new.ready), None)

@@ -25,15 +25,10 @@ API_SERVER = "kube-apiserver"
 POLLS_UNTIL_STOPPED = 3  # consecutive polls without a process, after which a program counts as stopped
 KILL_TIMEOUT_S = 10.0
 REQUIRED_CAPABILITIES = frozenset({Capability.NODE_CONSOLE, Capability.NODE_EXEC, Capability.NODE_SERVICES})
-"""The capabilities that `keep_down` and `restart_etcd` need."""
 
 
 def kill(cluster: Cluster, victim: Victim, program: str) -> None:
-    """Send SIGKILL to the process of a static pod on the victim's node. The kubelet restarts it.
-
-    Raises:
-        ClusterError: The node runs no such process.
-    """
+    """Send SIGKILL to the process of a static pod on the victim's node. The kubelet restarts it."""
     if not cluster.kill(victim.node, program):
         raise ClusterError(f"process {program} is not running on node {victim.node}; check whether it has crashed")
 

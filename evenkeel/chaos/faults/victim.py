@@ -41,7 +41,6 @@ class Victim(msgspec.Struct, frozen=True):
 
     @classmethod
     def from_pods(cls, *pods: Pod, **fields: Any) -> Victim:
-        """Return the victim that consists of one or more pods of one namespace, with further `fields`."""
         names = tuple(pod.name for pod in pods)
         return cls(
             "Pod" if len(pods) == 1 else "Pods",
@@ -65,19 +64,16 @@ class Victim(msgspec.Struct, frozen=True):
 
     @property
     def names(self) -> tuple[str, ...]:
-        """The names of the objects that the victim consists of."""
         return self.members or (self.name,)
 
     @property
     def node(self) -> str:
-        """The node of a victim that is on one node; empty if it is on none."""
         return self.nodes[0] if self.nodes else ""
 
     @property
     def uid(self) -> str:
-        """The UID of a victim that is one object; empty if it has none."""
         return self.uids[0] if self.uids else ""
 
 
 class NoVictimError(ClusterError):
-    """The cluster has no object that the fault could hit. The message says what was looked for."""
+    """The cluster has no object that the fault could hit."""

@@ -73,22 +73,18 @@ class Edit(msgspec.Struct, frozen=True):
 
     @classmethod
     def between(cls, before: Manifest, after: Manifest) -> Edit:
-        """Return the edit that leads from `before` to `after`."""
         old, new = without(before, _SET_BY_SERVER), without(after, _SET_BY_SERVER)
         return cls(_difference(old, new), _difference(new, old))
 
     def is_in_place(self, current: Manifest, field: Field) -> bool:
-        """Return whether a field that was edited still has its new value in `current`."""
         old, new, now = (value_at(manifest, field) for manifest in (self.backward, self.forward, current))
         # Controllers add their own items to lists such as taints, so only the edited items are compared.
         if field in SHARED_LISTS:
             added, removed = _minus(new, old), _minus(old, new)
-            # Every added item must still be in the list, and no removed item may be back.
             return not _minus(added, now) and _minus(removed, now) == removed
         return bool(now == new)
 
     def has_new_template(self, current: Manifest) -> bool:
-        """Return whether each field of the pod template that was edited has its new value in `current`."""
         return all(self.is_in_place(current, field) for field in fields(value_at(self.forward, TEMPLATE), TEMPLATE))
 
     def undone(self, current: Manifest) -> Manifest:
@@ -112,12 +108,10 @@ def _difference(old: Any, new: Any) -> Any:
 
 
 def _minus(items: list[Any] | None, removed: list[Any] | None) -> list[Any]:
-    """Return the items that are not in `removed`. None counts as an empty list."""
     return [item for item in items or () if item not in (removed or ())]
 
 
 def fields(patch: Manifest, parent: Field = ()) -> Iterator[Field]:
-    """Yield the fields that a merge patch sets or removes. A list is one field."""
     for key, value in patch.items():
         if value and isinstance(value, dict):
             yield from fields(value, (*parent, key))
@@ -157,13 +151,9 @@ def undo(
 ) -> None:
     """Undo the edit that is saved in `edit_file`, and replace the pods that still have the patched values.
 
-    The object at `path` is restored only if it still has this `uid`. `revisions` are the UIDs of a workload's revisions
-    before the edit. If they are given, the revision that the edit added is deleted. `accept_outage` allows the deletion
-    of a workload's only Ready pod, and `disposable_data` is the policy's list of that name. The file is emptied once a
-    retry could achieve nothing more.
-
-    Raises:
-        IncompleteRollbackError: The object is restored, but some pods keep the patched values.
+    `revisions` are the UIDs of a workload's revisions before the edit. `accept_outage` allows the deletion of a
+    workload's only Ready pod. The file is emptied once a retry could achieve nothing more. Raises
+    `IncompleteRollbackError` if the object is restored, but some pods keep the patched values.
     """
     rest = Rest.for_cluster(cluster)
     file = Path(edit_file)
@@ -202,11 +192,7 @@ def undo(
 def _replace_consumers(
     cluster: Cluster, namespace: str, edit: Edit, accept_outage: bool, disposable_data: Sequence[str]
 ) -> None:
-    """Replace the pods that started while the edit was in place (`edit.stale`), and so have the patched value.
-
-    A pod is left alone if its deletion can't be undone, or if the strategy OnDelete keeps it on an old revision. Raises
-    `IncompleteRollbackError` if some pods must keep the patched value.
-    """
+    """Replace the pods in `edit.stale`. Raises `IncompleteRollbackError` if some must keep the patched value."""
     rest = Rest.for_cluster(cluster)
     pods = read_pods(rest, namespace)
     stale = [pod for pod in pods if pod.metadata.uid in (edit.stale or ())]
@@ -229,7 +215,6 @@ def _replace_consumers(
 
 
 def _restore(rest: Rest, path: str, current: Manifest, edit: Edit) -> None:
-    """Patch the object back to its old values, and warn about the fields that others have changed since the edit."""
     restored = edit.undone(current)
     if restored != current:
         send(rest, path, current, _difference(current, restored))
@@ -247,9 +232,6 @@ def _noted(file: Path, edit: Edit) -> Edit:
 
 def _force_rollback(rest: Rest, path: str) -> None:
     """Delete the unready pods of a reverted template, for which a StatefulSet would wait forever.
-
-    This first waits until the controller has seen the restored template. Pods below the StatefulSet's partition
-    (`kept_pods`) are left alone.
 
     Source: Kubernetes documentation, "StatefulSets", section "Forced rollback".
     """

@@ -1,8 +1,4 @@
-"""Determines which pods a patch, or its rollback, can take out of service.
-
-The result is a `Footprint`: the UIDs of the pods that may be hit, and `max_pods`, the most that are out of service at
-the same time. An infinite `max_pods` means all of them.
-"""
+"""Determines which pods a patch, or its rollback, can take out of service."""
 
 from __future__ import annotations
 
@@ -95,11 +91,7 @@ def _leaves_a_service(context: ExperimentContext, namespace: str, old: PodTempla
 
 
 def _served_ports(service: Service, labels: dict[str, str] | None, spec: PodSpec) -> set[int | str | None]:
-    """Return the Service's target ports that a pod with these labels and this spec would serve.
-
-    A pod that the Service selects serves every numeric target port, and each named one that a container declares. A
-    Service without ports is treated as having the single port None.
-    """
+    """Return the target ports that such a pod would serve. A Service without ports has the single port None."""
     if not matches_map(service.spec.selector, labels or {}):
         return set()
     containers = [*(spec.containers or ()), *(spec.init_containers or ())]
@@ -121,12 +113,7 @@ def _of_service(context: ExperimentContext, old: Service, new: Service, changed:
 
 
 def _of_node(context: ExperimentContext, old: Node, new: Node, changed: set[str]) -> Footprint:
-    """Return the pods that a patch of a node removes from it. `old` and `new` are the node before and after.
-
-    Those are the pods that a NoExecute taint evicts, and the pods whose DaemonSet no longer selects the node. `changed`
-    names the fields that differ. Raises `ClusterError` if the patch cordons the last schedulable node, or removes a
-    NoExecute taint.
-    """
+    """Return the pods that a NoExecute taint evicts, and those whose DaemonSet no longer selects the node."""
     others = [node for node in context.cluster_state().nodes if node.name != old.name]
     if old.schedulable and not new.schedulable and not any(node.ready and node.schedulable for node in others):
         raise ClusterError("no schedulable node would be left, so no pod of the cluster could be replaced")

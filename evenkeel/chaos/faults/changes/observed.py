@@ -49,7 +49,6 @@ class ObservedChange(Fault):
         return Victim(app.kind, app.name, app.namespace)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        """Change nothing. Only save the workloads' manifests, and start following their pods."""
         apps = context.applications
         self._before = {app: context.rest.get(api_path(app), Manifest) for app in apps}
         members = {_key(app): any_owns(context.rest, [app]) for app in apps}
@@ -87,16 +86,13 @@ class ObservedChange(Fault):
         )
 
     def close(self) -> None:
-        """Stop following the cluster."""
         if self._follower is not None:
             self._follower.stop()
 
     def _was_changed(self, context: ExperimentContext, app: Application, next_fault: float) -> bool:
         """Return whether the pods of `app` have changed in a way that no fault or autoscaler explains.
 
-        That is so if a pod stopped being Ready (a "loss") while no other fault hit `app`, or if pods have changed and
-        the workload's spec differs from before. Losses from the monotonic time `next_fault` on belong to that later
-        fault.
+        Pods that stop being Ready from the time `next_fault` on belong to that later fault.
         """
         assert self._follower is not None
         with self._follower.lock:
@@ -130,7 +126,6 @@ class ObservedChange(Fault):
         return has_begun and not self._unfinished(observation.context, self._began)
 
     def _steps(self, observation: Observation) -> list[RecoveryStep]:
-        """Return a step for each change that was seen since the block began, and a last one if the pods settled."""
         if self._follower is None:
             return []
         with self._follower.lock:

@@ -56,8 +56,6 @@ _applied: WeakValueDictionary[Path, Patch] = WeakValueDictionary()  # applied pa
 
 @dataclass(frozen=True)
 class NamedObject:
-    """An object of any kind."""
-
     resource: ApiResource
     namespace: str
     name: str
@@ -82,12 +80,10 @@ class NamedObject:
 
     @property
     def path(self) -> str:
-        """The object's API path."""
         return self.resource.path(self.namespace, self.name)
 
     @property
     def workload(self) -> Application | None:
-        """The object as an application, if it is a workload."""
         is_workload = application.is_workload(self.resource.group, self.resource.kind)
         return Application(self.resource.kind, self.namespace, self.name) if is_workload else None
 
@@ -119,12 +115,9 @@ class Patch(Fault):
         accept_outage: bool = False,
         disposable_data: Sequence[str] = (),
     ) -> None:
-        """Prepare the patch, and declare the permissions that it needs and what it may disrupt. This sends no request.
+        """Raises `ValueError` if `stuck` is set without a patch of a pod template. This sends no request.
 
-        `confined_to` is the namespace to which the run is restricted, if any. `accept_outage` lets the rollback delete
-        a workload's only Ready pod, and `disposable_data` is the policy's list of that name.
-
-        Raises `ValueError` if `stuck` is set and the patch has no workload's pod template.
+        `accept_outage` lets the rollback delete a workload's only Ready pod.
         """
         self.id = "patch"
         self._named = named
@@ -237,7 +230,6 @@ class Patch(Fault):
         return [Refusal(str(victim), "the volumes of the removed pods would be deleted", "set whenScaled to Retain")]
 
     def _await_rollout(self, context: ExperimentContext, victim: Victim, end: BlockEnd) -> None:
-        """Wait until the rollout finishes or, with `stuck=True`, stalls. Raises `ClusterError` if it does not."""
         workload = self._named.workload
         # No rollout starts if the template is unchanged or had no pods (no `_old_revisions`), or if no pods remain.
         if not (workload and self._old_revisions) or value_at(self._after, ("spec", "replicas")) == 0:
@@ -269,7 +261,6 @@ class Patch(Fault):
         )
 
     def _revisions(self, context: ExperimentContext) -> set[str]:
-        """Return the revisions of the workload's pods."""
         pods = context.about(app).app_pods() if (app := self._named.workload) else []
         return set(map(rollout.revision, pods))
 
@@ -300,11 +291,7 @@ class Patch(Fault):
         return all(made.is_in_place(current, field) for field in self._changed_fields())
 
     def _dry_run(self, rest: Rest) -> None:
-        """Send the patch as a dry run, and store the object's state before and after it.
-
-        Raises `UnprovenError` if the object was replaced, if the API server ignores a field of the patch, or if the
-        patch changes nothing.
-        """
+        """Store the states before and after a dry run. Raises `UnprovenError` if the patch would prove nothing."""
         path, name = self._named.path, f"{self._named.kind} {self._named.name}"
         current = rest.get(path, Manifest)
         if self._before and current["metadata"]["uid"] != self._uid:
@@ -321,11 +308,7 @@ class Patch(Fault):
             raise UnprovenError(f"the patch changes nothing in {name}, so it would prove nothing; check its values")
 
     def _apply(self, rest: Rest) -> None:
-        """Save the edit for the rollback, and then patch the object.
-
-        The saved edit also lists the pods that use the object, and how many pods were unready. The rollback needs both
-        in order to replace the pods that start with the patched values.
-        """
+        """Save the edit first, with what the rollback needs to find the pods that start with the patched values."""
         consumers = stale_pods.consumers(rest, self._before)
         unready = stale_pods.unready_counts(rest, self._before) if consumers else {}
         self._dry_run(rest)
@@ -344,10 +327,7 @@ class Patch(Fault):
             replace(Edit.between(self._before, self._after), consumers=consumers, unready=unready).save(self._file)
 
     def _awaited(self, context: ExperimentContext) -> str:
-        """Return why the patch is not in effect yet, or an empty string if it is.
-
-        A workload's controller must have seen the patch, and a workload that is scaled to zero must have no pods left.
-        """
+        """Return why the patch is not in effect yet, or an empty string if it is."""
         current = context.rest.get(self._named.path, Manifest)
         if not (self._changed_fields() and self._is_patched(current)):
             return "not patched"

@@ -29,7 +29,6 @@ POLL_S = 0.25
 
 
 def revisions(rest: Rest, workload: Manifest) -> dict[str, Manifest]:
-    """Return the revisions of a Deployment, StatefulSet or DaemonSet by their UIDs. Raises `RestError`."""
     uid = workload["metadata"]["uid"]
     return {
         revision["metadata"]["uid"]: revision
@@ -109,5 +108,4 @@ def _await_replacement(
 
 
 def path_of(workload: Manifest) -> str:
-    """Return the API path of the collection that has the revisions of a workload."""
     return resource_path(f"apps/v1/{RESOURCES[workload['kind']]}", workload["metadata"]["namespace"])

@@ -39,13 +39,9 @@ def has_finished(context: ExperimentContext) -> bool:
 
 
 def await_stall(context: ExperimentContext, old_revisions: Collection[str], end: BlockEnd) -> None:
-    """Wait until a new pod fails, or stays unready while the rollout makes no progress for the whole timeout.
+    """Wait until a new pod fails, or stays unready while the rollout makes no progress for `end.timeout_s`.
 
-    A pod is new if its revision is not in `old_revisions`. The rollout makes progress when more new pods exist or are
-    Ready than ever before, and each progress starts the timeout, `end.timeout_s`, again.
-
-    Raises:
-        UnprovenError: The rollout has finished, or waits for something other than a new pod.
+    Raises `UnprovenError` if the rollout has finished, or waits for something other than a new pod.
     """
     furthest, progressed_at = 0, clock.now()
     for _ in attempts(math.inf, POLL_S):

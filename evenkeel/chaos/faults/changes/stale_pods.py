@@ -45,12 +45,8 @@ KINDS = (*_READ_AT_START, *_READ_AT_ADMISSION)
 def consumers(rest: Rest, patched: Manifest) -> dict[str, list[str]]:
     """Return the UIDs of the pods that use an object, each with the IDs of the containers that have read it.
 
-    A ConfigMap or Secret is read when a container starts, so a new container ID shows that it was read again. A
-    ServiceAccount, LimitRange or Namespace takes effect when a pod is created, so its pods have an empty list. Objects
-    of other kinds have no consumers, and Evenkeel's own standalone pods are left out.
-
-    Raises:
-        RestError: The pods can't be listed.
+    A ConfigMap or Secret is read when a container starts, so a new container ID shows that it was read again. The other
+    `KINDS` take effect when a pod is created, so their pods have an empty list.
     """
     kind, name = patched["kind"], patched["metadata"]["name"]
     if patched["apiVersion"] != "v1" or kind not in KINDS:
@@ -70,7 +66,6 @@ def consumers(rest: Rest, patched: Manifest) -> dict[str, list[str]]:
 
 
 def unready_counts(rest: Rest, patched: Manifest) -> dict[str, int]:
-    """Return the number of unready pods by controller name, in the patched object's namespace. Raises `RestError`."""
     pods = (
         pod for pod in read_pods(rest, namespace_of(patched)) if not (pod.finished or pod.metadata.deletion_timestamp)
     )
@@ -78,17 +73,14 @@ def unready_counts(rest: Rest, patched: Manifest) -> dict[str, int]:
 
 
 def namespace_of(patched: Manifest) -> str:
-    """Return the namespace of the pods that can use an object, which may be a Namespace itself."""
     return str(patched["metadata"].get("namespace") or patched["metadata"]["name"])
 
 
 def config_maps(workload: Manifest) -> set[str]:
-    """Return the names of the ConfigMaps that the pods of a workload read."""
     return set(_references(workload.get("spec"), _READ_AT_START["ConfigMap"])) - {""}
 
 
 def _readers(spec: Manifest, keys: Collection[str], name: str) -> set[str]:
-    """Return the names of the containers that use the ConfigMap or Secret `name`, directly or through a volume."""
     volumes = {volume["name"] for volume in spec.get("volumes", ()) if name in _references(volume, keys)}
     return {
         container["name"]
@@ -99,7 +91,6 @@ def _readers(spec: Manifest, keys: Collection[str], name: str) -> set[str]:
 
 
 def _references(value: Any, keys: Collection[str]) -> Iterator[str]:
-    """Yield the name of each object that a part of a manifest refers to under one of `keys`, at any depth."""
     if isinstance(value, list):
         for item in value:
             yield from _references(item, keys)
@@ -136,15 +127,11 @@ def replace(
 def _replace_in(
     rest: Rest, app: Application, uids: Collection[str], unready: Mapping[str, int], accept_outage: bool
 ) -> str:
-    """Replace the stale pods of one workload, one at a time and unready pods first.
+    """Replace the stale pods of one workload, one at a time. Return what the user still has to do, if anything.
 
-    The stale pods are those with these `uids`. A Ready one is deleted only after the workload has been complete for its
-    `minReadySeconds`, and the first replacement has stayed healthy. A workload is complete when all its replicas are
-    Ready, apart from as many as were unready before the patch. `unready` has that number for each controller.
-
-    Return an empty string on success, and otherwise a message that says what the user still has to do.
+    A Ready pod is deleted only after the first replacement has stayed healthy, and the workload has had all its
+    replicas Ready for its `minReadySeconds`, apart from as many as were unready before the patch.
     """
-    # The loop gives up when the number of stale pods has not fallen for a while.
     progress = rollback_progress.RollbackProgress()
     complete_since = math.inf  # infinite while the workload is not complete
     stale: list[Pod] = []
@@ -202,7 +189,6 @@ def _replace_in(
 
 
 def _why_not_deletable(app: Application, victim: Pod, pods: Sequence[Pod], accept_outage: bool) -> str:
-    """Return why the rollback must not delete `victim`, one of the workload's `pods`, or an empty string."""
     if app.is_known_by_pods:  # such as the pod of a Job or of a workflow
         return "no known controller would replace it without losing its work"
     if victim.ready and sum(pod.ready for pod in pods) == 1 and not accept_outage:

@@ -35,7 +35,6 @@ FAILURE_DETECTION_DELAY_S = 3.0  # a failed node can go undetected this long, an
 
 
 def require_spare_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return refusals if the cluster cannot spare both nodes of a pair, or each worker of a rolling reboot."""
     if victim.variant == PAIR_VARIANT:
         return node_failures.require_spare_nodes(context, victim)
     cluster_state = context.cluster_state()
@@ -43,14 +42,12 @@ def require_spare_nodes(context: ExperimentContext, victim: Victim) -> list[Refu
 
 
 def footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
-    """Return one footprint for a pair, or one for each worker of a rolling reboot."""
     if victim.variant == PAIR_VARIANT:
         return node_failures.power_footprints(context, victim)
     return [Footprint(nodes=[node], effect=Effect.STOPPED) for node in victim.nodes]
 
 
 def one_at_a_time(observation: Observation) -> Check:
-    """Check that no two of the victim's nodes were NotReady at the same time."""
     down: set[str] = set()
     most_down: set[str] = set()
     for change in observation.after_injection:
@@ -107,7 +104,6 @@ class SeveralAtOnce(Fault):
     )
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return the node of etcd's leader and the busiest worker for `pair`, and otherwise all workers."""
         if variant == PAIR_VARIANT:
             leader = etcd.leadership(context).leader
             worker = node_failures.busiest_worker(context).name
@@ -122,7 +118,6 @@ class SeveralAtOnce(Fault):
         return Victim("Nodes", ", ".join(nodes), nodes=nodes, reason="one after the other", variant=variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        """Cut the power of a pair, or reboot each worker and return when the last one is back in service."""
         if victim.variant == PAIR_VARIANT:
             node_failures.power_off(context, victim)
             return
@@ -150,7 +145,6 @@ def _reboot_and_wait(context: ExperimentContext, node: str) -> None:
 
 
 def _container_ids(context: ExperimentContext, node: str) -> set[str]:
-    """Return the ids of the containers on a node, as its kubelet last reported them."""
     pods = context.rest.items("/api/v1/pods", Pod, {"fieldSelector": f"spec.nodeName={node}"})
     return {
         status.container_id
@@ -162,7 +156,6 @@ def _container_ids(context: ExperimentContext, node: str) -> set[str]:
 
 
 def _stale_status(context: ExperimentContext, node: str, old_containers: set[str]) -> list[str]:
-    """Return a problem while the API still shows containers from before the node's reboot."""
     try:
         stale = old_containers & _container_ids(context, node)
     except RestError as error:

@@ -43,7 +43,6 @@ def dns_poller(context: ExperimentContext) -> Poller:
 
 
 def dns_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the required step in which a pod can resolve a name again."""
     resolved = observation.first_time(DNS_POLLER_NAME, lambda state: state == DNS_RESOLVED)
     text = "a pod resolves a name and reaches its ClusterIP"
     return [

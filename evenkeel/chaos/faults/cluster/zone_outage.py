@@ -48,11 +48,6 @@ class ZoneOutage(Fault):
     persistence = node_failures.POWERED_OFF
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return the nodes of the zone that the test names, or else of the best zone for `variant`.
-
-        The variant `follower` excludes the zone of etcd's leader. The variant `leader` only prefers that zone: another
-        one is chosen if the application has Ready pods there and none in the leader's zone.
-        """
         if isinstance(context.on, NamedZone):
             return node_failures.named_with_leaders(context, context.on, "Zone")
         zones: dict[str, list[str]] = defaultdict(list)

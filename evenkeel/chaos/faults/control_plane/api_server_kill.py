@@ -39,11 +39,7 @@ class ApiServerKill(Fault):
     checks = (SingleLeader(), NoOtherRestarts(lambda victim: {victim.name}))
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return the API server with the fewest restarts, because the kubelet's back-off grows with each one.
-
-        Raises:
-            NoVictimError: No suitable API server pod is Ready.
-        """
+        """Return the API server with the fewest restarts, because the kubelet's back-off grows with each one."""
         pods = [pod for pod in context.cluster_state().component(API_SERVER) if pod.ready]
         if variant == "leader":
             node = elections.leader(context, "kube-controller-manager").node

@@ -30,13 +30,7 @@ TLS_STATUS_TRUSTED = "trusted"
 
 
 def tls_status(context: ExperimentContext, victim: Victim) -> str:
-    """Return `TLS_STATUS_TRUSTED` if kubectl accepts the API server's certificate, and otherwise the x509 error.
-
-    kubectl runs on the victim's node and connects to that node's API server, which bypasses the load balancer.
-
-    Raises:
-        ClusterError: The request failed for another reason.
-    """
+    """Return `TLS_STATUS_TRUSTED` or the x509 error. kubectl runs on the victim's node, to bypass the load balancer."""
     url = f"https://{victim.addresses[0]}:6443"
     result = context.cluster.exec(victim.node, ["kubectl", f"--server={url}", "get", "--raw=/version"])
     tls_error = re.search(r"x509: [a-z ]+", result.stderr)
@@ -49,7 +43,6 @@ def tls_status(context: ExperimentContext, victim: Victim) -> str:
 
 
 def check_renewed(context: ExperimentContext, victim: Victim) -> list[Check]:
-    """Check that clients trust the API server again, and that its certificate is valid for more than a day."""
     status = tls_status(context, victim)
     remaining_s = certificates.remaining_s(certificates.read(context.cluster, victim.node, CERTIFICATE_PATH))
     message = f"{victim.name} is {status}, and its certificate is valid for {remaining_s / 86400:.0f} more days"

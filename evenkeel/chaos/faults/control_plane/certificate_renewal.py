@@ -30,24 +30,20 @@ STATUS_REPORT_DELAY_S = 4.0  # longer than a kubelet takes to report a terminate
 
 
 def require_quorum_without_each_node(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal if etcd would lose its quorum without any single one of the victim's nodes."""
     cluster_state = context.cluster_state()
     return [refusal for node in victim.nodes for refusal in require_etcd_quorum(cluster_state, [node])][:1]
 
 
 def restarted_pods(victim: Victim) -> set[str]:
-    """Return the names of the static pods that the renewal restarts."""
     return {f"{component}-{node}" for node in victim.nodes for component in RESTART_ORDER}
 
 
 def serial_numbers(context: ExperimentContext, victim: Victim) -> Evidence:
-    """Return the serial number and the expiry of each certificate on the victim's nodes, except those of CAs."""
     by_node = run_concurrently(lambda node: _read_serials(context.cluster, node), victim.nodes)
     return {f"{name} of {node}": serial for node, serials in by_node.items() for name, serial in serials.items()}
 
 
 def check_none_expired(context: ExperimentContext, victim: Victim) -> list[Check]:
-    """Check that no certificate on the victim's nodes has expired."""
     earliest = min(_expiry(serial) for serial in serial_numbers(context, victim).values())
     return [checked("renewed", earliest > time.strftime("%Y-%m-%d"), f"the first certificate expires on {earliest}")]
 
@@ -88,7 +84,6 @@ class CertificateRenewal(Fault):
         return serial_numbers(context, victim)
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether every certificate was replaced, and none by one that expires sooner."""
         return all_changed(before, after) and all(_expiry(after[name]) >= _expiry(before[name]) for name in before)
 
 

@@ -18,11 +18,6 @@ DAY = timedelta(days=1)
 
 
 def read(cluster: Cluster, node: str, path: str) -> x509.Certificate:
-    """Return the first certificate of a PEM file on a node.
-
-    Raises:
-        ClusterError: The file cannot be read or holds no certificate.
-    """
     text = shell(cluster, node, f"cat {shlex.quote(path)}")
     try:
         return x509.load_pem_x509_certificate(text.encode())
@@ -31,7 +26,6 @@ def read(cluster: Cluster, node: str, path: str) -> x509.Certificate:
 
 
 def remaining_s(certificate: x509.Certificate) -> float:
-    """Return the seconds until a certificate expires; negative if it has expired."""
     return (certificate.not_valid_after_utc - datetime.now(UTC)).total_seconds()
 
 
@@ -86,9 +80,6 @@ def _builder(subject: x509.Name, issuer: x509.Name, validity: timedelta) -> x509
 
 def renew(cluster: Cluster, node: str, name: str = "all") -> None:
     """Renew a certificate of a node, by default all of them, with `kubeadm certs renew`.
-
-    Raises:
-        ClusterError: kubeadm failed.
 
     Source: Kubernetes documentation, "Certificate Management with kubeadm".
     """

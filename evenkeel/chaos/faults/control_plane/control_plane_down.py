@@ -45,13 +45,7 @@ class ControlPlaneDown(Fault):
     persistence = Persistence()
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return a victim with the API servers' nodes in `members`.
-
-        The victim's `nodes` stay empty, because all other pods on those nodes keep running.
-
-        Raises:
-            NoVictimError: No API server pod is visible, as with a managed control plane.
-        """
+        """Put the API servers' nodes in `members`. `nodes` stays empty, because their other pods keep running."""
         nodes = tuple(sorted({pod.spec.node_name for pod in context.cluster_state().component(API_SERVER)}))
         if not nodes:
             raise NoVictimError(
@@ -78,10 +72,7 @@ class ControlPlaneDown(Fault):
 
 @rollback_action("restore-static-pod-manifests")
 def restore_manifests(cluster: Cluster, nodes: list[str]) -> None:
-    """Move the API server's manifest back on each node that is powered on.
-
-    Every node is tried, and the first error is raised afterwards.
-    """
+    """Try every node that is powered on, and raise the first error afterwards."""
 
     def restore(node: str) -> None:
         if not cluster.is_off(node):

@@ -37,12 +37,10 @@ MIRROR_PODS_TIMEOUT_S = 120.0  # a kubelet tries again at its next sync, after a
 
 
 def require_two_remaining_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal if fewer than two nodes would remain without the victim."""
     return require_surviving_nodes(context.cluster_state(), victim.nodes, least=2)
 
 
 def check_all_ready(context: ExperimentContext, victim: Victim) -> list[Check]:
-    """Check that every running control-plane machine is a Ready node."""
     ready = sorted(node.name for node in context.nodes() if node.control_plane and node.ready)
     running = members.running_control_planes(context.cluster)
     message = f"control planes Ready: {', '.join(ready)} of {running}"
@@ -98,10 +96,6 @@ def replace_control_plane(cluster: Cluster, node: str, lost: str, peers: Sequenc
     """Return the node to the cluster, as a new machine if it was wiped. A retry resumes where the last call stopped.
 
     `lost` is the id of the node's old etcd member, and `peers` are its peer URLs.
-
-    Raises:
-        ClusterError: The machine or etcd could not be reached.
-        RollbackError: The new member did not become a voting member in time, or the node did not report its pods.
     """
     listed = member_replacement.list_members(cluster, node)
     member = next((candidate for candidate in listed if set(candidate.peers) & set(peers)), None)
@@ -122,10 +116,7 @@ def replace_control_plane(cluster: Cluster, node: str, lost: str, peers: Sequenc
 
 
 def _reports_its_pods(rest: Rest, name: str) -> bool:
-    """Return whether the new Node has a mirror pod for each control-plane component.
-
-    The rollback must wait for these pods. Until they exist, no pod is unready, so the cluster would look healthy.
-    """
+    """Until the new Node has its mirror pods, no pod is unready, so the cluster would look healthy too early."""
     with suppress(RestError):
         state = ClusterState.read(rest)
         for node in (node for node in state.nodes if node.name == name):

@@ -36,7 +36,6 @@ WEBHOOK_TIMEOUT_S = 2
 
 
 def dry_run_pod(labels: dict[str, str] | None = None) -> dict[str, Any]:
-    """Return the manifest of a pod for dry-run creation requests."""
     return {
         "apiVersion": "v1",
         "kind": "Pod",
@@ -62,11 +61,7 @@ def try_admission(rest: Rest, labels: dict[str, str] | None = None) -> str:
 
 
 def deploy(context: ExperimentContext, webhook: str) -> None:
-    """Create the webhook's server and configuration, and wait until every API server calls it.
-
-    Raises:
-        ClusterError: An object could not be created, or the webhook was not called within `READY_TIMEOUT_S`.
-    """
+    """Create the webhook's server and configuration, and wait until every API server calls it."""
     rest = context.rest
     certificate, key = self_signed(f"{webhook}.{NAMESPACE}.svc")
     *server_objects, configuration = manifests(webhook, certificate, key)
@@ -102,7 +97,6 @@ def delete_webhook(cluster: Cluster, webhook: str) -> None:
 
 
 def server_spec(webhook: str) -> dict[str, Any]:
-    """Return the spec of the pod that serves the webhook."""
     command = ["/agnhost", "webhook", "--tls-cert-file=/tls/tls.crt", "--tls-private-key-file=/tls/tls.key"]
     probe = {"httpGet": {"scheme": "HTTPS", "path": "/readyz", "port": PORT}, "periodSeconds": 1}
     spec = helper_pods.pod_spec(

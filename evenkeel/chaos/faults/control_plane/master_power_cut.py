@@ -53,7 +53,6 @@ class ControlPlanePowerCut(Fault):
         return {**boot_ids, **etcd.leader_evidence(context, avoid=powered_off)}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the boot id changed and, if the node led etcd, another member leads in a later term."""
         key = f"boot id of {victim.node}"
         return after[key] != before[key] and etcd.leader_left(before, after, victim.nodes)
 

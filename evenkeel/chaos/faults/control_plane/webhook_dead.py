@@ -29,13 +29,11 @@ ENDPOINT_PROPAGATION_S = 2.0  # until every API server knows that the webhook ha
 
 
 def deploy_webhook(context: ExperimentContext, victim: Victim) -> None:
-    """Deploy the webhook that the fault hits."""
     context.cluster.load_images([helper_pods.AGNHOST_IMAGE])
     helper_webhook.deploy(context, victim.name)
 
 
 def pod_creation_probes(context: ExperimentContext) -> list[Probe]:
-    """Return a probe that creates a pod in a dry run five times a second."""
     return [
         api_probe(
             context,
@@ -52,7 +50,6 @@ def pod_creation_probes(context: ExperimentContext) -> list[Probe]:
 
 
 def check_admission(record: InjectionRecord) -> list[Check]:
-    """Check that no pod was admitted while the webhook was down, and that admission resumed soon after the rollback."""
     return [
         record.check_rejected(POD_CREATE_PROBE, propagation_s=ENDPOINT_PROPAGATION_S),
         record.check_recovery(POD_CREATE_PROBE),
@@ -95,7 +92,6 @@ class WebhookDead(Fault):
         }
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the webhook has no ready endpoint and pod creation fails with "failed calling webhook"."""
         ready, admission = after.values()
         return all_changed(before, after) and ready == "none" and "failed calling webhook" in admission
 

@@ -45,8 +45,6 @@ T = TypeVar("T")
 
 
 class ResponseHeader(msgspec.Struct, frozen=True):
-    """The header of an etcd response."""
-
     cluster_id: int
     member_id: int
     revision: int = 0
@@ -75,11 +73,7 @@ class EtcdUnavailableError(ClusterError):
 
 
 def leadership(context: ExperimentContext, avoid: Collection[str] = ()) -> Leadership:
-    """Return etcd's leader according to the first member that knows one. Members on the nodes in `avoid` are skipped.
-
-    Raises:
-        EtcdUnavailableError: No member responded with a leader.
-    """
+    """Ask the members that are not on the nodes in `avoid`. Raises `EtcdUnavailableError` if none knows a leader."""
     pods = [pod for pod in context.cluster_state().component("etcd") if pod.ready and pod.spec.node_name not in avoid]
 
     def query(pod: Pod) -> Leadership:
@@ -92,11 +86,7 @@ def leadership(context: ExperimentContext, avoid: Collection[str] = ()) -> Leade
 
 
 def first_response(members: Iterable[MemberT], query: Callable[[MemberT], T], no_members_message: str) -> T:
-    """Run `query` on one member after another, and return the first result.
-
-    Raises:
-        EtcdUnavailableError: Every member failed, or there is none.
-    """
+    """Return the result of `query` for the first member that responds. Raises `EtcdUnavailableError` if none does."""
     errors = []
     for member in members:
         try:
@@ -107,19 +97,16 @@ def first_response(members: Iterable[MemberT], query: Callable[[MemberT], T], no
 
 
 def read_leadership(etcdctl: Etcdctl) -> Leadership:
-    """Return the leader and the term that one member reports."""
     status = read_status(etcdctl)
     names = {member.id: member.name for member in read_members(etcdctl)} if status.leader else {}
     return Leadership(names.get(status.leader, ABSENT_EVIDENCE), status.term)
 
 
 def read_status(etcdctl: Etcdctl) -> MemberStatus:
-    """Return the status of one member."""
     return _convert(etcdctl("endpoint", "status"), list[_Endpoint])[0].status
 
 
 def read_members(etcdctl: Etcdctl) -> list[Member]:
-    """Return the member list that one member reports."""
     return _convert(etcdctl("member", "list"), _Members).members
 
 
@@ -131,7 +118,6 @@ def _convert(response: Any, expected_type: type[T]) -> T:
 
 
 def leadership_or_none(context: ExperimentContext) -> Leadership | None:
-    """Return etcd's leader, or None if it cannot be determined."""
     try:
         return leadership(context)
     except ClusterError:
@@ -139,7 +125,6 @@ def leadership_or_none(context: ExperimentContext) -> Leadership | None:
 
 
 def leader_evidence(context: ExperimentContext, avoid: Collection[str]) -> Evidence:
-    """Return etcd's leader and term according to the members that are not on the nodes in `avoid`."""
     current = leadership(context, avoid)
     return {"etcd leader": current.leader, "etcd term": current.term}
 

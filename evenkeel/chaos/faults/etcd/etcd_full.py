@@ -33,7 +33,6 @@ PUT_TIMEOUT_S = 15.0  # every member writes the value, and they may share one di
 
 
 def check_writes(record: InjectionRecord) -> list[Check]:
-    """Check that writes were rejected promptly during the alarm, and resumed afterwards."""
     return [
         record.check_rejected("api-write"),
         record.check_fast_failure(("api-write",)),
@@ -42,7 +41,6 @@ def check_writes(record: InjectionRecord) -> list[Check]:
 
 
 def check_alarms(context: ExperimentContext, victim: Victim) -> list[Check]:
-    """Check that no alarm remains."""
     remaining = ", ".join(alarms(context.cluster))
     return [checked("alarms-off", not remaining, f"alarms left: {remaining or 'none'}")]
 
@@ -72,7 +70,6 @@ class EtcdFull(Fault):
         return members.select_pod(context, variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        """Restart the member with a quota just above its database size, and write large keys until it is full."""
         cluster = context.cluster
         node = victim.node
         quota = members.member_status(cluster, node).database_bytes + QUOTA_HEADROOM_BYTES
@@ -101,12 +98,6 @@ class EtcdFull(Fault):
 
 
 def alarms(cluster: Cluster) -> list[str]:
-    """Return etcd's active alarms, each in the form "NOSPACE of MEMBER".
-
-    Raises:
-        EtcdUnavailableError: No member responded.
-    """
-
     def query(node: str) -> list[str]:
         raised = members.etcdctl_json(cluster, node, "alarm", "list").get("alarms") or []
         names = {member.id: member.name for member in members.member_list(cluster, node)} if raised else {}
@@ -132,12 +123,7 @@ def _put_filler(cluster: Cluster, node: str, number: int) -> bool:
 
 @rollback_action("free-etcd-space")
 def free_space(cluster: Cluster, node: str) -> None:
-    """Delete the filler keys, compact, defragment, disarm the alarm, and restore the member's quota.
-
-    The member is restarted last, so that writes do not wait for it.
-
-    Raises:
-        RollbackError: etcd still has an alarm.
+    """Follow the documented recovery. The member is restarted last, so that writes do not wait for it.
 
     Source: etcd documentation, "Maintenance", on the space quota.
     """
@@ -152,7 +138,6 @@ def free_space(cluster: Cluster, node: str) -> None:
 
 
 def _delete_filler(cluster: Cluster, node: str) -> None:
-    """Delete the filler keys through the member on `node`, free their space, and disarm the alarm."""
     revision = members.etcdctl_json(cluster, node, "del", FILLER_KEY_PREFIX, "--prefix")["header"]["revision"]
     # An earlier attempt may have compacted this revision, and a member may be off. If the database is still full, the
     # alarm comes back and is reported.

@@ -18,7 +18,6 @@ from evenkeel.kube.clusters.cluster import Capability
 
 
 def election_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the step in which etcd elects a leader. It is required if the victim was the leader."""
     poller = members.LEADER_POLLER_NAME if observation.victim.leader_of else ""
     elected = members.election_time(observation)
     return [RecoveryStep("acted", elected, "takeover", "etcd has elected a leader", component="etcd", poller=poller)]
@@ -51,7 +50,6 @@ class EtcdMemberKill(Fault):
         return {f"etcd's process on {victim.node}": pid, "etcd leader": current.leader, "etcd term": current.term}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the process changed and, if it was the leader, there is a leader in a later term."""
         process = f"etcd's process on {victim.node}"
         was_leader = before["etcd leader"] == victim.node
         elected = after["etcd leader"] != ABSENT_EVIDENCE and after["etcd term"] > before["etcd term"]

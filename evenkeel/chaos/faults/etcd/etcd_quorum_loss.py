@@ -24,17 +24,14 @@ API_PROBES = ("api-read", "api-read-reused", "api-write")
 
 
 def check_fast_failure(record: InjectionRecord) -> list[Check]:
-    """Check that API requests failed with an error instead of hanging."""
     return [record.check_fast_failure(API_PROBES)]
 
 
 def check_api_outage(record: InjectionRecord) -> list[Check]:
-    """Check that no API write was acknowledged during the fault, and that the API responded soon after the rollback."""
     return [record.check_rejected("api-write"), *(record.check_recovery(probe_name) for probe_name in API_PROBES)]
 
 
 def are_stopped(context: ExperimentContext, victim: Victim) -> bool:
-    """Return whether etcd runs on none of the victim's nodes."""
     return all(members.pid(context.cluster, node) == ABSENT_EVIDENCE for node in victim.nodes)
 
 
@@ -76,7 +73,6 @@ class EtcdQuorumLoss(Fault):
         stop_members(context.cluster, victim.nodes)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Return the stopped members' process ids, and the leader as a remaining member sees it."""
         leader = members.leadership(context.cluster, avoid=victim.nodes).leader
         pids = run_concurrently(lambda node: members.pid(context.cluster, node), victim.nodes)
         return {"etcd leader": leader, **{f"etcd's process on {node}": pid for node, pid in pids.items()}}
@@ -90,7 +86,6 @@ class EtcdQuorumLoss(Fault):
 
 
 def stop_members(cluster: Cluster, nodes: Sequence[str]) -> None:
-    """Kill the etcd members on these nodes at the same time, and prevent their restart."""
     run_concurrently(lambda node: static_pods.keep_down(cluster, node, service=static_pods.CONTAINER_RUNTIME), nodes)
     run_concurrently(lambda node: static_pods.kill_until_gone(cluster, node, "etcd"), nodes)
 

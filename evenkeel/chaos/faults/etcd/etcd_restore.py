@@ -63,11 +63,7 @@ class EtcdRestore(Fault):
     checks = (AfterRollback(check_restored), OfProbes(check_api_outage))
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return all members. The UID is etcd's cluster id, and the tag is the snapshot's node and a cluster token.
-
-        Raises:
-            NoVictimError: etcd's members do not match the running control-plane nodes.
-        """
+        """Return all members. The UID is etcd's cluster id, and the tag is the snapshot's node and a cluster token."""
         leader = members.leader_node(context.cluster)
         running = members.running_control_planes(context.cluster)
         nodes = sorted(member.name for member in members.member_list(context.cluster, leader))
@@ -87,7 +83,6 @@ class EtcdRestore(Fault):
         )
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        """Take a snapshot, let a few more writes happen, and then stop all members and move their data aside."""
         cluster = context.cluster
         source, _ = victim.tag.split()
         save = ("snapshot", "save", _snapshot_path(cluster, source), f"--command-timeout={SNAPSHOT_TIMEOUT_S:.0f}s")

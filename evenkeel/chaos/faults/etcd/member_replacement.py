@@ -33,11 +33,7 @@ RETRY_INTERVAL_S = 0.3
 
 
 def select_member(context: ExperimentContext, variant: str) -> Victim:
-    """Return the leader or a follower, with its member id as the UID and its peer URLs as the addresses.
-
-    Raises:
-        NoVictimError: No member is named after the selected pod's node.
-    """
+    """Return the leader or a follower, with its member id as the UID and its peer URLs as the addresses."""
     victim = members.select_pod(context, variant)
     all_members = members.member_list(context.cluster, victim.node)
     member = next((candidate for candidate in all_members if candidate.name == victim.node), None)
@@ -51,7 +47,6 @@ def select_member(context: ExperimentContext, variant: str) -> Victim:
 
 
 def member_id_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
-    """Return the id under which the other members list the member on the victim's node."""
     listed = list_members(context.cluster, victim.node)
     ids = [
         member.hex_id for member in listed if set(victim.addresses) & set(member.peers) or member.name == victim.node
@@ -60,7 +55,6 @@ def member_id_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
 
 
 def check_replaced(context: ExperimentContext, victim: Victim) -> list[Check]:
-    """Check that every member has started, and that a new voting member runs on the victim's node."""
     listed = list_members(context.cluster)
     all_started = all(member.name for member in listed)
     replaced = any(member.name == victim.node and member.hex_id != victim.uid and member.is_voter for member in listed)
@@ -71,16 +65,10 @@ def check_replaced(context: ExperimentContext, victim: Victim) -> list[Check]:
 
 
 def rollback_arguments(victim: Victim) -> dict[str, Any]:
-    """Return the arguments of the rollback actions that replace the victim's member."""
     return {"node": victim.node, "lost": victim.uid, "peers": list(victim.addresses)}
 
 
 def data_directory(cluster: Cluster, node: str) -> str:
-    """Return the `--data-dir` in a node's etcd manifest.
-
-    Raises:
-        ClusterError: The manifest cannot be read or has no such flag.
-    """
     flag = re.search(r"--data-dir=(\S+)", node_files.read_original(cluster, node, ETCD_MANIFEST))
     if flag is None:
         raise ClusterError(
@@ -109,7 +97,6 @@ def move_data_away(cluster: Cluster, node: str) -> None:
 
 
 def move_data_back(cluster: Cluster, node: str) -> None:
-    """Replace a member's current data with the data that `move_data_away` moved."""
     data = data_directory(cluster, node)
     away = moved_data_directory(data)
     command = f"if [ -e {away}/member ]; then rm -rf {data}/member && mv {away}/member {data}/member; fi; rm -rf {away}"
@@ -117,7 +104,6 @@ def move_data_back(cluster: Cluster, node: str) -> None:
 
 
 def is_data_moved(cluster: Cluster, node: str) -> bool:
-    """Return whether `move_data_away` has moved the data of a node's member."""
     away = moved_data_directory(data_directory(cluster, node))
     return cluster.exec(node, ["test", "-e", f"{away}/member"]).returncode == 0
 
@@ -127,10 +113,6 @@ def replace_member(cluster: Cluster, node: str, lost: str, peers: Sequence[str])
     """Restart a node's member, as a new member if its data is gone. A retry resumes where the last call stopped.
 
     `lost` is the id of the old member, and `peers` are its peer URLs.
-
-    Raises:
-        ClusterError: The node or etcd could not be reached.
-        RollbackError: The member did not become a voting member in time.
     """
     if is_data_moved(cluster, node):
         remove_member(cluster, node, lost)
@@ -144,7 +126,6 @@ def replace_member(cluster: Cluster, node: str, lost: str, peers: Sequence[str])
 
 
 def delete_moved_data(cluster: Cluster, node: str, *other_files: str) -> None:
-    """Delete the data that `move_data_away` moved on a node, and `other_files`."""
     paths = [moved_data_directory(data_directory(cluster, node)), *other_files]
     shell(cluster, node, f"rm -rf {' '.join(paths)}")
 
@@ -156,11 +137,7 @@ def remove_member(cluster: Cluster, node: str, member_id: str) -> None:
 
 
 def join(cluster: Cluster, node: str, peers: Sequence[str]) -> None:
-    """Add a new member on a node, and promote it to a voting member.
-
-    If an earlier attempt has added a member that still runs, that member is promoted. If it does not run, it is removed
-    first.
-    """
+    """Add a new member on a node, and promote it to a voting member."""
     member = next((candidate for candidate in list_members(cluster, node) if set(candidate.peers) & set(peers)), None)
     if member is not None and not is_running(cluster, node, member):
         remove_member(cluster, node, member.hex_id)
@@ -193,7 +170,6 @@ def add_learner(cluster: Cluster, node: str, peers: Sequence[str]) -> Member:
 
 
 def _joining_manifest(cluster: Cluster, node: str) -> str:
-    """Return the node's etcd manifest with the flags for joining an existing cluster."""
     urls = ",".join(f"{member.name or node}={url}" for member in list_members(cluster, node) for url in member.peers)
     original = node_files.read_original(cluster, node, ETCD_MANIFEST)
     manifest = static_pods.with_flag(original, "initial-cluster-state", "existing")
@@ -238,11 +214,6 @@ def _restart_unless_serving(cluster: Cluster, node: str) -> None:
 
 
 def wait_until_voting(cluster: Cluster, node: str) -> None:
-    """Wait until a node's member runs, knows a leader, and is a voting member.
-
-    Raises:
-        RollbackError: That did not happen within `JOIN_TIMEOUT_S`.
-    """
     problem = ""
     for _ in attempts(JOIN_TIMEOUT_S, RETRY_INTERVAL_S):
         try:
@@ -257,7 +228,6 @@ def wait_until_voting(cluster: Cluster, node: str) -> None:
 
 
 def is_running(cluster: Cluster, node: str, member: Member) -> bool:
-    """Return whether the etcd process on a node responds with the id of `member`."""
     try:
         return members.member_status(cluster, node).header.member_id == member.id
     except EtcdUnavailableError:
@@ -265,5 +235,4 @@ def is_running(cluster: Cluster, node: str, member: Member) -> bool:
 
 
 def list_members(cluster: Cluster, avoid_node: str = "") -> list[Member]:
-    """Return the member list according to any member that is not on `avoid_node`."""
     return members.on_any_member(cluster, lambda via: members.member_list(cluster, via), avoid=[avoid_node])

@@ -1,6 +1,7 @@
 """Queries etcd by running etcdctl on its members' nodes, which works without the API server and without a quorum.
 
-Each member is queried through its own endpoint only, because a request that is forwarded to a failed member hangs.
+Each member is queried through its own endpoint only, because a request that is forwarded to a failed member hangs. A
+query that fails raises `EtcdUnavailableError`.
 """
 
 from __future__ import annotations
@@ -41,12 +42,6 @@ class LeaderTerm(msgspec.Struct, frozen=True):
 
 
 def select_pod(context: ExperimentContext, variant: str) -> Victim:
-    """Return the pod of etcd's leader if `variant` is "leader", and otherwise that of the first follower.
-
-    Raises:
-        NoVictimError: No such pod is Ready.
-        EtcdUnavailableError: etcd has no leader.
-    """
     leader = leader_node(context.cluster)
     wants_leader = variant == "leader"
     pods = sorted((pod for pod in context.cluster_state().component("etcd") if pod.ready), key=lambda pod: pod.name)
@@ -60,21 +55,14 @@ def select_pod(context: ExperimentContext, variant: str) -> Victim:
 
 
 def require_quorum(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal if etcd would lose its quorum without the members on the victim's nodes."""
     return require_etcd_quorum(context.cluster_state(), victim.nodes)
 
 
 def running_control_planes(cluster: Cluster) -> list[str]:
-    """Return the sorted names of the control-plane nodes that are powered on."""
     return sorted(node.name for node in cluster.nodes() if node.role == CONTROL_PLANE and node.power == "on")
 
 
 def etcdctl_json(cluster: Cluster, node: str, *command: str) -> Any:
-    """Run an etcdctl command on a node and return its decoded output.
-
-    Raises:
-        EtcdUnavailableError: The command failed, or its output is not JSON.
-    """
     output = etcdctl(cluster, node, *command)
     try:
         return msgspec.json.decode(output) if output.strip() else {}
@@ -85,11 +73,6 @@ def etcdctl_json(cluster: Cluster, node: str, *command: str) -> Any:
 
 
 def etcdctl(cluster: Cluster, node: str, *command: str, timeout_s: float = COMMAND_TIMEOUT_S) -> str:
-    """Run an etcdctl command on a node and return its standard output.
-
-    Raises:
-        EtcdUnavailableError: The command failed or timed out.
-    """
     try:
         result = cluster.exec(node, [*ETCDCTL_COMMAND, *command], timeout_s=timeout_s)
     except (ClusterError, Unsupported) as error:
@@ -102,44 +85,25 @@ def etcdctl(cluster: Cluster, node: str, *command: str, timeout_s: float = COMMA
 
 
 def member_status(cluster: Cluster, node: str) -> MemberStatus:
-    """Return the status of a node's member, which responds even without a quorum.
-
-    Raises:
-        EtcdUnavailableError: The member did not respond.
-    """
+    """Return the status of a node's member, which responds even without a quorum."""
     return etcd.read_status(partial(etcdctl_json, cluster, node))
 
 
 def member_list(cluster: Cluster, node: str) -> list[Member]:
-    """Return the member list that a node's member reports.
-
-    Raises:
-        EtcdUnavailableError: The member did not respond.
-    """
     return etcd.read_members(partial(etcdctl_json, cluster, node))
 
 
 def on_any_member(cluster: Cluster, query: Callable[[str], T], avoid: Collection[str] = ()) -> T:
-    """Call `query` with each running control-plane node not in `avoid`, and return the first result.
-
-    Raises:
-        EtcdUnavailableError: The query failed on every node.
-    """
+    """Call `query` with each running control-plane node not in `avoid`, and return the first result."""
     nodes = (node for node in cluster.control_planes() if node not in avoid and not cluster.is_off(node))
     return etcd.first_response(nodes, query, "no control-plane node is on")
 
 
 def leadership(cluster: Cluster, avoid: Collection[str] = ()) -> Leadership:
-    """Return the leader and the term according to the first member that responds and is not on a node in `avoid`."""
     return on_any_member(cluster, lambda node: etcd.read_leadership(partial(etcdctl_json, cluster, node)), avoid)
 
 
 def leader_node(cluster: Cluster) -> str:
-    """Return the name of the node of etcd's leader.
-
-    Raises:
-        EtcdUnavailableError: etcd has no leader.
-    """
     leader = leadership(cluster).leader
     if leader == ABSENT_EVIDENCE:
         raise EtcdUnavailableError("etcd has no leader at the moment; wait for an election")
@@ -154,11 +118,6 @@ def pid(cluster: Cluster, node: str, program: str = "etcd") -> str:
 
 
 def wait_for_restart(cluster: Cluster, node: str, old_pid: str) -> None:
-    """Wait until a new etcd process runs on a node and knows a leader.
-
-    Raises:
-        ClusterError: That did not happen within `RESTART_TIMEOUT_S`.
-    """
     problem = "its process is still the old one"
     for _ in attempts(RESTART_TIMEOUT_S, every_s=0.2):
         if pid(cluster, node) not in (old_pid, ABSENT_EVIDENCE):
@@ -187,7 +146,6 @@ def leader_poller(context: ExperimentContext) -> Poller:
             except EtcdUnavailableError:
                 nodes.rotate(-1)
                 continue
-            # This member is the leader, so ask another one next time.
             if status.leader == status.header.member_id:
                 nodes.rotate(-1)
             return {LEADER_OBSERVATION_KEY: LeaderTerm(status.leader, status.term)}
@@ -197,11 +155,7 @@ def leader_poller(context: ExperimentContext) -> Poller:
 
 
 def election_time(observation: Observation) -> float | None:
-    """Return when a new leader was first observed after the injection, in seconds, or None.
-
-    A leader is new if its term is later. It may be the same member, because one that restarts quickly enough can be
-    elected again.
-    """
+    """Return when the leader of a later term was first seen. A member that restarts quickly can be elected again."""
     changes = observation.changes_to(LEADER_OBSERVATION_KEY)
     return observation.first_time(
         LEADER_OBSERVATION_KEY, lambda state: state.leader and state.term > changes[0].old.term

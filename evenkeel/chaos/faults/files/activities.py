@@ -24,7 +24,6 @@ from evenkeel.chaos.faults.files import commands
 from evenkeel.chaos.faults.files.commands import ALL_NAMESPACES, CLUSTER_OPTIONS, EVICTION, FORCE_DELETION, NAMESPACE
 
 Document = Mapping[str, Any]
-"""An experiment file, or a part of one."""
 Section = Literal["configuration", "hypothesis", "method", "rollbacks", "controls"]
 
 _NAMESPACE_ARGUMENTS = ("ns", "namespace", "pod_namespace", "namespaces_selectors", "target_namespaces_selectors")
@@ -65,12 +64,7 @@ def validate(document: Document) -> None:
 
 
 def activities(document: Document) -> Iterator[Activity]:
-    """Yield each call that Chaos Toolkit makes for a valid file. A malformed file can raise any exception.
-
-    The calls come section by section: configuration, hypothesis, method, rollbacks and controls. A probe of the
-    hypothesis is yielded twice, for its runs before and after the method. If the hypothesis also runs during the
-    method, its calls have no `function`, which marks their effect as unknown.
-    """
+    """Yield each call that Chaos Toolkit makes for a valid file. A malformed file can raise any exception."""
     from chaoslib.configuration import load_configuration
     from chaoslib.control import get_controls
     from chaoslib.run import should_run_during_method
@@ -132,7 +126,6 @@ def _configuration_and_secrets(document: Document) -> tuple[dict[str, Any], dict
 
 
 def is_namespace_name(text: str) -> bool:
-    """Return whether a Kubernetes namespace can have this name, which must be an RFC 1123 label."""
     return bool(re.fullmatch(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?", text))
 
 
@@ -147,7 +140,6 @@ def dereference(document: Document, step: Document) -> dict[str, Any]:
 
 
 def is_probe(value: object) -> bool:
-    """Return whether a tolerance or a value of the configuration is a probe."""
     return isinstance(value, dict) and value.get("type") == "probe"
 
 
@@ -161,11 +153,7 @@ def _hypothesis(document: Document) -> list[Document]:
 
 
 def _activity(step: Document, variables: Document, declared: Set[str]) -> Activity:
-    """Return the `Activity` for one step of a file, whose provider is a Python function, a process or HTTP.
-
-    `variables` holds the values that are known before the run. `declared` holds the names of all variables and secrets
-    that the file declares.
-    """
+    """`variables` has the values known before the run, and `declared` the names of all variables and secrets."""
     from chaoslib import substitute
 
     name = str(step.get("name"))
@@ -184,11 +172,7 @@ def _activity(step: Document, variables: Document, declared: Set[str]) -> Activi
 
 
 def _python(name: str, module: str, function_name: str, arguments: Document, declared: Set[str]) -> Activity:
-    """Return the `Activity` for a call of a Python function. Only modules of chaostoolkit-kubernetes are imported.
-
-    A probe of that package is read-only, and an action of it is recorded with all its arguments. For any other
-    function, the namespaces are guessed from the arguments. Raises `ValueError` for Evenkeel's own module, `TOOLKIT`.
-    """
+    """Only modules of chaostoolkit-kubernetes are imported. For other functions, the namespaces are guessed."""
     if module == TOOLKIT:  # it would take its cluster from the environment
         raise ValueError(f"{name} uses {TOOLKIT}, which is only for a file whose method is one built-in fault")
     settings = tuple(_cluster_settings(arguments))
@@ -220,10 +204,7 @@ def _python(name: str, module: str, function_name: str, arguments: Document, dec
 
 
 def _force_deletions(arguments: object, namespaces: frozenset[str]) -> frozenset[str]:
-    """Return the namespaces in which a call may force-delete pods, because it may pass a grace period of zero.
-
-    If the call's `namespaces` are unknown, it may do so in all namespaces.
-    """
+    """Return where a call may force-delete pods with a grace period of zero: everywhere if `namespaces` is empty."""
     periods = (part.get(key) for part in _mappings(arguments) for key in _GRACE_PERIOD_ARGUMENTS)
     return frozenset(namespaces or {ALL_NAMESPACES}) if any(map(commands.may_be_zero, periods)) else frozenset()
 
@@ -245,10 +226,7 @@ def _plausible(namespaces: Iterable[str], declared: Set[str]) -> frozenset[str]:
 
 
 def _process(name: str, path: str, arguments: Any, declared: Set[str]) -> Activity:
-    """Return the `Activity` for a program, with the namespaces and the cluster that its command line names.
-
-    Running a program always needs the user's consent. What is found in the command line can only lead to a refusal.
-    """
+    """A program always needs the user's consent. What is found in its command line can only lead to a refusal."""
     if isinstance(arguments, dict):
         arguments = [word for pair in arguments.items() for word in pair]
     if isinstance(arguments, list):
@@ -267,13 +245,11 @@ def _process(name: str, path: str, arguments: Any, declared: Set[str]) -> Activi
 
 
 def _cluster_settings(value: object) -> Iterator[tuple[str, str]]:
-    """Yield `(name, value)` for each setting of `CLUSTER_OPTIONS` that is set anywhere in `value`."""
     for part in _mappings(value):
         yield from ((key, str(part[key])) for key in CLUSTER_OPTIONS if part.get(key))
 
 
 def _mappings(value: object) -> Iterator[dict[str, Any]]:
-    """Yield every dictionary in `value`, at any depth, including `value` itself."""
     if isinstance(value, dict):
         yield value
         value = list(value.values())

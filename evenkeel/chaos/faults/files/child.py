@@ -130,7 +130,6 @@ class _Tracker:
             self.save()
 
     def save(self) -> None:
-        """Write the pending rollbacks to their file atomically, or delete the file if none is left."""
         with self._lock:
             if not self.pending.rollbacks:
                 self._path.unlink(missing_ok=True)
@@ -143,7 +142,6 @@ class _Tracker:
             Path(file.name).replace(self._path)
 
     def redacted(self, failure: Failure) -> Failure:
-        """Return `failure` with the experiment's secrets hidden."""
         what, text = failure
         for secret in _strings(self._secrets):
             what, text = what.replace(secret, redact.HIDDEN), text.replace(secret, redact.HIDDEN)
@@ -173,7 +171,6 @@ class _ExperimentTracker(_Tracker):
         threading.Thread(target=self._listen, daemon=True).start()
 
     def _listen(self) -> None:
-        """Handle `RESUME` and `ABORT`. Exit if the parent is gone, or if the rollbacks don't begin after an abort."""
         try:
             while True:
                 if self._parent.recv() == RESUME:
@@ -186,7 +183,6 @@ class _ExperimentTracker(_Tracker):
             os._exit(1)  # the rollbacks are left to whoever heals the journal, so that they don't run twice at once
 
     def _interrupt(self, *_: object) -> None:
-        """Handle a signal: kill the experiment's programs and interrupt it, unless the rollbacks have begun."""
         if not self._rolling_back.is_set():
             kill_marked(MARKER_VARIABLE, str(self._path))
             raise KeyboardInterrupt
@@ -215,10 +211,7 @@ class _ExperimentTracker(_Tracker):
             self._resumed.wait()
 
     def start_rollbacks(self, experiment: dict[str, Any]) -> None:
-        """Stop reacting to interrupts, and drop the rollbacks if nothing can have changed yet.
-
-        If the method failed or was interrupted, also kill the programs that the experiment has started.
-        """
+        """Stop reacting to interrupts, and drop the rollbacks if nothing can have changed yet."""
         self._rolling_back.set()
         os.environ.pop(MARKER_VARIABLE, None)  # programs that a rollback starts must not be killed later
         if not self._due:
@@ -233,7 +226,6 @@ class _ExperimentTracker(_Tracker):
 
 
 def _execute(document: Document, cluster: ClusterAccess, tracker: _Tracker, *, validate: bool) -> list[Failure]:
-    """Run an experiment with Chaos Toolkit, and return its failures, with secrets hidden."""
     from chaoslib.exceptions import InvalidActivity, InvalidExperiment
     from chaoslib.experiment import ensure_experiment_is_valid, run_experiment
 
@@ -258,7 +250,6 @@ def _execute(document: Document, cluster: ClusterAccess, tracker: _Tracker, *, v
 
 
 def _failures(journal: Document) -> Iterator[Failure]:
-    """Yield each failed activity and violated hypothesis in a journal, and an abnormal end."""
     yield from _failed_activities([*journal["run"], *journal["rollbacks"]])
     for when, states in journal["steady_states"].items():
         evaluations = states if when == "during" else [states]
@@ -313,7 +304,6 @@ def _failure(run: Document) -> str:
 
 
 def _strings(secrets: Document) -> Iterator[str]:
-    """Yield each non-empty value of the nested `secrets` as text."""
     for value in secrets.values():
         if isinstance(value, dict):
             yield from _strings(value)
@@ -341,7 +331,6 @@ def _list_pods_with_volumes() -> None:
 
 
 def _run_experiment(job: ToolkitJob, document: Document, parent: Connection) -> list[Failure]:
-    """Run the whole experiment, pausing after its method until `parent` says to go on. Return the failures."""
     changes = [activity for activity in activities(document) if not activity.read_only]
     tracker = _ExperimentTracker(job, changes, parent)
     tracker.follow_parent()
@@ -360,7 +349,6 @@ def _run_rollbacks(job: ToolkitJob) -> list[Failure]:
 
 
 def main(descriptor: int) -> None:
-    """Run the `ToolkitJob` that arrives on the connection with this file descriptor, and answer with `Report`s."""
     os.set_inheritable(descriptor, False)
     parent = Connection(descriptor)
     job: ToolkitJob = parent.recv()

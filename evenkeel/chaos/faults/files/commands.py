@@ -83,7 +83,6 @@ def _commands(script: str) -> Iterator[list[str]]:
 
 
 def _tokens(script: str) -> list[str]:
-    """Split a script into words and shell operators."""
     script = re.sub(r"(?m)^\s*#.*|\\\n|(?<=>)&|&(?=>)", "", script)  # comments, continuations and the & of 2>&1
     lexer = shlex.shlex(script, posix=True, punctuation_chars=_OPERATORS)
     lexer.whitespace, lexer.whitespace_split, lexer.commenters = " \t\r", True, ""
@@ -94,12 +93,6 @@ def _tokens(script: str) -> list[str]:
 
 
 def _client_settings(arguments: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Yield the `(key, value)` pairs that describe one call of kubectl, oc or Helm with these arguments.
-
-    A key of `CLUSTER_OPTIONS` comes with the value of an option that selects a cluster. Unless the command only reads,
-    `NAMESPACE` comes with each namespace that it names, and `FORCE_DELETION` with each one in which it may force-delete
-    pods. For example, `delete pod web -n shop --force` yields `(FORCE_DELETION, "shop")` and `(NAMESPACE, "shop")`.
-    """
     parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
     # The other options are declared only so that their values are not taken for operands.
     known = {**CLUSTER_OPTIONS, NAMESPACE: ("-n", "--namespace"), "selector": ("-l", "--selector"), "_": _OTHER_OPTIONS}
@@ -159,5 +152,4 @@ def _abandons_nodes(operands: Sequence[str], grace_period: str | None) -> bool:
 
 
 def namespaces_in_paths(text: str) -> list[str]:
-    """Return the namespaces of the Kubernetes API paths in `text`."""
     return re.findall(r"/apis?/\S+?/namespaces/([^/?\s]+)", text)

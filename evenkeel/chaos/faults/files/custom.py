@@ -66,7 +66,6 @@ class ScaledWorkload(msgspec.Struct, frozen=True):
 
     @property
     def path(self) -> str:
-        """The API path of the workload."""
         return resource_path(f"apps/v1/{self.kind}", self.namespace, self.name)
 
 
@@ -113,11 +112,7 @@ class Custom(Fault):
     restores_values = True
 
     def __init__(self, document: Mapping[str, Any], path: Path) -> None:
-        """Find the calls of the file at `path`, and declare what they may disrupt. This runs none of them.
-
-        The fault counts as one on the control plane if the file changes kube-system, or has actions that Evenkeel can't
-        revert.
-        """
+        """This runs none of the file's calls."""
         self.id = FAULT_ID
         self._document = document
         self._path = path.absolute()
@@ -161,10 +156,6 @@ class Custom(Fault):
         return [context.about(app) for app in context.applications if (app.namespace, app.name) in named]
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return a victim that stands for the whole experiment.
-
-        Raises `ClusterError` if the file selects another cluster, may force-delete a pod unsafely, or deletes volumes.
-        """
         name, cluster, _ = kubeconfig.entries(context.cluster.kubeconfig, context.cluster.context)
         of_this_run = {"KUBERNETES_CONTEXT": name, "KUBERNETES_HOST": cluster["server"]}
         for setting, value in self._connection:
@@ -205,10 +196,7 @@ class Custom(Fault):
         return [*all_pods_in(context, names), *drains]
 
     def rollback(self, context: ExperimentContext, victim: Victim) -> Rollback:
-        """Return the rollback that ends the file's run, runs its rollbacks, and then undoes its scaling and cordons.
-
-        For that, it records the current replica counts, and which of the affected nodes are schedulable now.
-        """
+        """Record the current replica counts and schedulable nodes, to restore them after the file's rollbacks."""
         scaled: list[ScaledWorkload] = []
         nodes: set[str] = set()
         for activity in self._changes:
@@ -243,7 +231,6 @@ class Custom(Fault):
         return state
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether something that the method can hit is gone or has changed, and a pod of each kill is gone."""
         return all(evidence.shows_change(part, after) for part in (before, *self._kills))
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
@@ -279,7 +266,6 @@ def restore(cluster: Cluster, scaled: Sequence[Mapping[str, Any]], nodes: Sequen
 
 
 def _scale_back(rest: Rest, workload: ScaledWorkload) -> None:
-    """Restore a workload's replica count, unless the workload is gone or somebody else has scaled it since."""
     current = rest.find(workload.path, dict)
     # If the count is no longer the one that the file has set, it was restored already or changed by somebody else.
     if current is None or workload.scaled_to not in (None, current["spec"]["replicas"]):

@@ -1,7 +1,4 @@
-"""Reads the evidence for a user's Chaos Toolkit file: the state of what its method can hit, and of nothing else.
-
-An activity is bounded if Evenkeel knows its action and all its arguments before the run, and so knows what it can hit.
-"""
+"""Reads the evidence for a user's Chaos Toolkit file: the state of what its method can hit, and of nothing else."""
 
 from __future__ import annotations
 
@@ -51,7 +48,6 @@ def is_in_place(rest: Rest, method: Iterable[Activity], nodes: Collection[str]) 
 
 
 def _bounded(context: ExperimentContext, activity: Activity) -> dict[str, str]:
-    """Return the state of exactly those pods or nodes that a known action can hit."""
     arguments = activity.arguments
     if activity.function == "uncordon_node":
         return {}
@@ -70,10 +66,7 @@ def _bounded(context: ExperimentContext, activity: Activity) -> dict[str, str]:
 
 
 def _unbounded(context: ExperimentContext, activity: Activity, before: Evidence) -> dict[str, str]:
-    """Return the evidence for an activity whose effect is unknown.
-
-    It covers whether each node is cordoned, and the pods in the namespaces of the application and of the activity.
-    """
+    """The effect is unknown, so read all cordons, and the pods of the application's and the activity's namespaces."""
     evidence = _cordoned(context.nodes())
     for namespace in sorted({context.app_namespace, *filter(is_namespace_name, activity.namespaces)}):
         for pod in _pods(context, namespace):

@@ -29,12 +29,9 @@ ROLLBACKS_TIMEOUT_S = 300.0
 POLL_S = 0.2
 
 Checkpoint = Callable[[], None]
-"""A function that is called during a wait, and raises an exception to end it."""
 
 
 class _Child:
-    """The parent's handle on a child process that runs one `ToolkitJob`."""
-
     def __init__(self, job: ToolkitJob) -> None:
         self._connection, theirs = Pipe()
         with theirs:
@@ -82,7 +79,6 @@ _children: dict[Path, _Child] = {}  # a rollback action gets only plain data, an
 
 
 def pending_path_of(tag: str) -> Path:
-    """Return the path of the pending rollbacks for the run with this unique tag."""
     return state_directory() / f"{tag}.rollbacks"
 
 

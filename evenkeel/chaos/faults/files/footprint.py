@@ -39,14 +39,10 @@ def is_bounded(activity: Activity) -> bool:
 
 
 def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
-    """Return the footprints of activities that change something. A footprint is a set of pods that may fail together.
+    """Return the footprints of activities that change something.
 
-    The activities that take pods away share one combined footprint, because Chaos Toolkit does not wait for a recovery
-    between them. A rollout or a scale-up that only adds pods has a footprint of its own.
-
-    Raises:
-        ClusterError: The effect of an activity is not known, the activities cordon or drain every worker, or the
-            cluster could not be read.
+    Those that take pods away share one, because Chaos Toolkit does not wait for a recovery between them. Raises
+    `ClusterError` if an effect is unknown, or if the activities cordon or drain every worker.
     """
     removing_pods = []
     surging = []  # the rollouts and scale-ups, which have footprints of their own
@@ -77,7 +73,6 @@ def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
 
 
 def footprint(rest: Rest, activity: Activity) -> Footprint:
-    """Return the footprint of one activity. Raises `ClusterError` like `footprints`."""
     try:
         return _footprint(rest, activity.function, activity.arguments)
     except (KeyError, TypeError, ValueError, OverflowError, re.error) as error:
@@ -85,11 +80,7 @@ def footprint(rest: Rest, activity: Activity) -> Footprint:
 
 
 def require_safe_deletion(rest: Rest, activity: Activity) -> None:
-    """Raise `ClusterError` if an activity may force-delete a pod whose successor shares its volume or identity.
-
-    For a `terminate_pods` whose arguments are known before the run, the pods that it selects are checked. For any other
-    activity, all pods are checked in the namespaces in which it may force-delete.
-    """
+    """Raise `ClusterError` if an activity may force-delete a pod whose successor shares its volume or identity."""
     if activity.function == "terminate_pods" and is_bounded(activity):
         selected = footprint(rest, activity)
         pods = list(filter(selected.includes, read_pods(rest, selected.namespace)))
@@ -130,19 +121,16 @@ def require_kept_volumes(rest: Rest, activity: Activity) -> None:
 
 
 def selected_nodes(rest: Rest, arguments: Arguments) -> list[Node]:
-    """Return the nodes that a cordon or a drain can pick. Raises `RestError` if they can't be listed."""
     nodes = rest.items("/api/v1/nodes", Node, {"labelSelector": arguments.get("label_selector") or ""})
     return [node for node in nodes if arguments.get("name") in (None, "", node.name)]
 
 
 def workload_path(action: str, arguments: Arguments) -> str:
-    """Return the API path of the workload that an action scales or rolls out."""
     kind = SCALE_ACTIONS.get(action, "deployments")
     return resource_path(f"apps/v1/{kind}", str(arguments["ns"]), str(arguments["name"]))
 
 
 def _footprint(rest: Rest, action: str, arguments: Arguments) -> Footprint:
-    """Return the footprint of an action of chaostoolkit-kubernetes. Raises `ValueError` if its effect is unknown."""
     if names := variable_names(arguments):
         raise ValueError(f"the value of {', '.join(names)} is known only when it runs")
     if action in ("cordon_node", "uncordon_node"):
@@ -158,7 +146,6 @@ def _footprint(rest: Rest, action: str, arguments: Arguments) -> Footprint:
 
 
 def _terminated(rest: Rest, arguments: Arguments) -> Footprint:
-    """Return the pods that `terminate_pods` can choose from, and how many of them it deletes."""
     namespace = str(arguments["ns"])
     pods = rest.items(resource_path("pods", namespace), Pod, {"labelSelector": arguments.get("label_selector") or ""})
     uids = {pod.metadata.uid for pod in pods if re.search(arguments.get("name_pattern") or "", pod.name)}
@@ -171,7 +158,6 @@ def _terminated(rest: Rest, arguments: Arguments) -> Footprint:
 
 
 def _resized(rest: Rest, action: str, arguments: Arguments) -> Footprint:
-    """Return a workload's pods, and how many of them a scaling action or a rollout takes out of service."""
     namespace = str(arguments["ns"])
     path = workload_path(action, arguments)
     workload = rest.get(path, Deployment)  # a StatefulSet has its selector in the same place

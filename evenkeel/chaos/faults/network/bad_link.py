@@ -34,13 +34,11 @@ MIN_PACKETS_TO_EVALUATE = 20  # fewer packets are too small a sample for a perce
 
 
 def check_errors_and_latency(record: InjectionRecord) -> list[Check]:
-    """Check each probe's error rate and 99th latency percentile during the fault against their limits."""
     probe_names = [name for name in record.samples if not name.startswith(OBSERVED_ONLY_KINDS)]
     return [check for probe_name in probe_names for check in _check_probe(probe_name, record)]
 
 
 def _check_probe(probe_name: str, record: InjectionRecord) -> list[Check]:
-    """Check one probe's percentage of failed requests and its 99th latency percentile during the fault."""
     samples = record.during(probe_name)
     if not samples:
         return [checked(f"{probe_name}-failed-percent", None, f"{probe_name} was not probed meanwhile")]
@@ -95,11 +93,9 @@ class BadLink(Fault):
         context.cluster.impair(victim.node, IMPAIRMENTS[victim.variant])
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Return the packet counters of the impairment."""
         return dict(context.cluster.impairment_counters(victim.node))
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether enough packets passed through the impairment, and it affected some of them."""
         # The counters depend on the mechanism of the impairment. If none counts affected packets, the total decides.
         affected = [after[key] for key in ("lost", "corrupted", "delayed", "held back") if key in after]
         total = sum(int(after.get(key, 0)) for key in ("met", "sent", "carried"))
@@ -112,5 +108,4 @@ class BadLink(Fault):
 
 @rollback_action("remove-link-impairment")
 def remove_impairment(cluster: Cluster, node: str) -> None:
-    """Remove the impairment from a node's link. Does nothing if there is none, or if the node is off."""
     cluster.unimpair(node)

@@ -23,7 +23,6 @@ POLL_INTERVAL_S = 0.1
 
 
 def require_standby(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal unless another load balancer is running."""
     others = [balancer for balancer in context.cluster.balancers() if balancer.name != victim.name]
     if any(balancer.power == "on" and balancer.serves for balancer in others):
         return []
@@ -32,14 +31,12 @@ def require_standby(context: ExperimentContext, victim: Victim) -> list[Refusal]
 
 
 def vip_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for the names of the load balancers that hold the virtual IP."""
     return Poller(
         VIP_OBSERVATION_KEY, lambda: {VIP_OBSERVATION_KEY: tuple(context.cluster.active_balancers())}, POLL_INTERVAL_S
     )
 
 
 def failover_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the required step in which the virtual IP has moved from the victim to another load balancer."""
     changes = observation.changes_to(VIP_OBSERVATION_KEY)
     failover = next((change for change in changes if change.new and observation.victim.name not in change.new), None)
     text = f"{failover.new[-1] if failover else 'another balancer'} holds the virtual IP"
@@ -102,5 +99,4 @@ class BalancerKill(Fault):
 
 @rollback_action("start-load-balancer")
 def start_balancer(cluster: Cluster, balancer: str) -> None:
-    """Power a load balancer on and start its processes, unless they are running."""
     cluster.start_balancer(balancer)

@@ -15,7 +15,6 @@ SELECTOR = "k8s-app=kube-dns"
 
 
 def require_all_ready(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal if a CoreDNS pod that is not terminating is not Ready."""
     pods = pod_deletion.system_pods(context, SELECTOR)
     not_ready = [pod.name for pod in pods if not pod.ready and not pod.metadata.deletion_timestamp]
     if not not_ready:

@@ -18,7 +18,6 @@ RESET_REFUSAL_S = 1.0
 
 
 def _reset(context: ExperimentContext, victim: Victim) -> Check:
-    """Reset the callers' connections to their dependencies, and refuse new ones for at least `RESET_REFUSAL_S`."""
     edge_filters.reset_connections(context, victim)
     clock.sleep(RESET_REFUSAL_S)
     return checked("connections-reset", True, f"the connections of {victim} were reset")

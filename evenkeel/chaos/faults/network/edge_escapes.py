@@ -1,8 +1,7 @@
 """Finds traffic that has bypassed the packet filters of a fault on edges.
 
-An edge is the traffic from one workload (the caller) to a Service or an address (the dependency). The filters cover
-only the pods and addresses that existed when the fault began. Adding a filter to a new pod would not help, because the
-pod may already have used its dependency by then.
+The filters cover only the pods and addresses that existed when the fault began. Adding a filter to a new pod would not
+help, because the pod may already have used its dependency by then.
 """
 
 from __future__ import annotations
@@ -46,7 +45,6 @@ class EdgeEscapes:
                 endpoints.update(edge_resolution.service_destinations(self._context, service))
 
     def describe(self) -> str:
-        """Return what the filters have missed, or an empty string. Raises `ClusterError`."""
         if self._new_pod:
             return (
                 f"pod {self._new_pod}, which started during it. Keep the caller's pods for the whole block; to test "
@@ -56,11 +54,6 @@ class EdgeEscapes:
         return next(filter(None, (self._missed_address(edge, states) for edge in self._victim.edges)), "")
 
     def _missed_address(self, edge: ResolvedEdge, states: Mapping[str, PodState]) -> str:
-        """Return a message if the edge's caller got a response from an unfiltered address of the dependency.
-
-        Return an empty string otherwise.
-        """
-        # Take the servers that have responded to the caller, except for those that one of its filters covers.
         peers = {peer for pod in edge.pods if pod.uid in states for peer in states[pod.uid].responders}
         peers = peers.difference(*(other.destinations for other in self._victim.edges if other.caller == edge.caller))
         if isinstance(edge.dependency, ServiceName):

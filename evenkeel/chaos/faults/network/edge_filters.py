@@ -1,8 +1,7 @@
 """The shared parts of faults on edges: victim selection, packet filters, evidence and the rollback.
 
-An edge is the traffic from one workload (the caller) to a Service or an address (the dependency). The filters are
-installed in the caller's pods, so other clients can still use the dependency. Each filter counts the packets that it
-hits, which shows whether the caller used the dependency during the fault.
+The filters are installed in the caller's pods, so other clients can still use the dependency. Their counters show
+whether the caller used the dependency during the fault.
 """
 
 from __future__ import annotations
@@ -36,15 +35,11 @@ FILTERED_PODS = "pods with a filter"
 
 
 def why_not_applicable(context: ExperimentContext) -> str:
-    """Return why the fault does not apply if no edge was named, or else an empty string."""
     return "" if context.edges else f"no edge was named: give --edge {EDGE_FORMAT}"
 
 
 def caller_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
-    """Return one footprint for each namespace with all pods of its callers.
-
-    All of these pods fail if the caller can't work without its dependency.
-    """
+    """All pods of a caller fail if it can't work without its dependency."""
     return [
         Footprint(uids=victim.uids, namespace=namespace, effect=Effect.UNRESPONSIVE)
         for namespace in caller_namespaces(victim)
@@ -57,13 +52,11 @@ def caller_namespaces(victim: Victim) -> list[str]:
 
 
 def are_filtered(context: ExperimentContext, victim: Victim) -> bool:
-    """Return whether all of the victim's pods that still exist have their filters."""
     # `hit_packets` has one counter for each filtered edge, so it is empty only if the pod has no filter.
     return all(state.hit_packets for state in read_states(context, victim).values())
 
 
 def read_states(context: ExperimentContext, victim: Victim) -> dict[str, PodState]:
-    """Return the counters and sockets of the callers' pods, by UID. Raises `ClusterError`."""
     states: dict[str, PodState] = {}
     for node, pods in _groups_by_node(victim).items():
         states |= pod_filter.parse_states(shell(context.cluster, node, pod_filter.state_script(pods, victim.tag)))
@@ -79,10 +72,7 @@ def why_no_effect(victim: Victim, after: Evidence) -> tuple[str, bool]:
 
 
 def _call_of(edge: ResolvedEdge) -> tuple[object, object]:
-    """Return a `(caller, dependency)` key that is equal for edges that count as the same dependency.
-
-    IP addresses with the same port count as one dependency, because a caller may use only one address of a host name.
-    """
+    """IP addresses with the same port count as one dependency, because a caller may use only one address of a host."""
     if isinstance(edge.dependency, Address) and edge_resolution.is_ip_address(edge.dependency.host):
         return edge.caller, edge.dependency.port
     return edge.caller, edge.dependency
@@ -109,12 +99,6 @@ TIMING = Timing(observe_s=(12, 13), healthy_within_s=30, verify_timeout_s=12)
 
 
 def select(context: ExperimentContext, impairment: Impairment) -> Victim:
-    """Return the edges of the experiment as a victim.
-
-    Raises:
-        NoVictimError: An edge can't be filtered, or a node lacks a program.
-        ClusterError: The API server or a node did not respond.
-    """
     edges = tuple(edge_resolution.resolve(context, edge, impairment) for edge in context.edges)
     pods = {pod.uid: pod for edge in edges for pod in edge.pods}
     nodes = tuple(sorted({pod.node for pod in pods.values()}))
@@ -138,11 +122,7 @@ def require_tools(context: ExperimentContext, nodes: Sequence[str]) -> None:
 
 
 def inject(context: ExperimentContext, victim: Victim, script: Callable[[Mapping[str, Groups], str], str]) -> None:
-    """Install the filter that `script` returns on each node, after starting the node's own rollback timer.
-
-    Raises:
-        ClusterError: A pod is gone, or a node refused the rules.
-    """
+    """Install the filter that `script` returns on each node, after starting the node's own rollback timer."""
     for node, pods in _groups_by_node(victim).items():
         rollback_script = pod_filter.rollback_script(pods, victim.tag)
         context.cluster.change_node(node, TIMER_NAME + victim.tag, script(pods, victim.tag), rollback_script)
@@ -155,24 +135,20 @@ def reset_connections(context: ExperimentContext, victim: Victim) -> None:
 
 
 def hit_packets(states: Mapping[str, PodState], number: int) -> int:
-    """Return how many packets the filters have hit on the edge at index `number` of the victim."""
     return sum(state.hit_packets.get(number, 0) for state in states.values())
 
 
 def evidence(context: ExperimentContext, victim: Victim) -> Evidence:
-    """Return the numbers of filtered pods, and of the packets that were hit on each edge. Raises `ClusterError`."""
     states = read_states(context, victim)
     hits = {evidence_name(edge): hit_packets(states, number) for number, edge in enumerate(victim.edges)}
     return {FILTERED_PODS: sum(bool(state.hit_packets) for state in states.values()), **hits}
 
 
 def evidence_name(edge: ResolvedEdge) -> str:
-    """Return the key of an edge in the evidence."""
     return f"packets hit on {edge}"
 
 
 def removal(context: ExperimentContext, victim: Victim) -> Rollback:
-    """Return the rollback that removes the filters."""
     pods = {node: list(groups) for node, groups in _groups_by_node(victim).items()}
     text = (
         f"remove the packet filters from the pods of {', '.join(sorted({str(edge.caller) for edge in victim.edges}))}"

@@ -1,7 +1,4 @@
-"""Finds the pods of an edge's caller, and the addresses of its dependency.
-
-An edge is the traffic from one workload (the caller) to a Service or an address (the dependency).
-"""
+"""Finds the pods of an edge's caller, and the addresses of its dependency."""
 
 from __future__ import annotations
 
@@ -77,12 +74,7 @@ def _await_shutdowns(context: ExperimentContext, caller: application.Application
 
 
 def caller_pods(context: ExperimentContext, caller: application.Application) -> tuple[CallerPod, ...]:
-    """Return the caller's pods that have an IP address. The result is never empty.
-
-    Raises:
-        NoVictimError: There is none, or they use the network of their nodes.
-        RestError: A request failed.
-    """
+    """Return the caller's pods that have an IP address. Raises `NoVictimError` for none, or for `hostNetwork`."""
     pods = [pod for pod in application.pods_of(context.rest, caller) if pod.status.pod_ip]
     if not pods:
         raise NoVictimError(f"{caller} has no running pod; start one, or leave its edges out")
@@ -143,7 +135,6 @@ def _balancer_addresses(context: ExperimentContext, service: Service) -> list[st
 
 
 def is_ip_address(host: str) -> bool:
-    """Return whether `host` is an IPv4 or IPv6 address, as opposed to a name."""
     with suppress(ValueError):
         return bool(ipaddress.ip_address(host))
     return False

@@ -40,7 +40,6 @@ NFT_ACTIONS: Mapping[str, str] = {
     "silent": "drop",
     "slow": "numgen random mod 2 < 1 drop",
 }
-"""The nftables statement for packets to the pod, by variant."""
 FAILURE_DURATION_S = 15.0
 RESPONDING_PODS_OBSERVATION_KEY = "answering"  # the name and the key of the poller
 REQUESTS_PER_POLL = 4
@@ -48,10 +47,7 @@ MIN_REQUESTS_TO_EVALUATE = 20  # fewer requests are too small a sample for a per
 
 
 def why_not_applicable(context: ExperimentContext) -> str:
-    """Return why the fault does not apply if the application has no external address, or else an empty string.
-
-    Without a load balancer, gateway or mesh in front of the application, nothing could detect the failing pod.
-    """
+    """Without a load balancer, gateway or mesh in front of the application, nothing could detect the failing pod."""
     if context.external_url:
         return ""
     return (
@@ -61,7 +57,6 @@ def why_not_applicable(context: ExperimentContext) -> str:
 
 
 def responding_pods_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for the names of the pods that respond at the application's external address."""
     return Poller(
         RESPONDING_PODS_OBSERVATION_KEY,
         lambda: {RESPONDING_PODS_OBSERVATION_KEY: _responding_pods(context.external_url)},
@@ -69,11 +64,7 @@ def responding_pods_poller(context: ExperimentContext) -> Poller:
 
 
 def readmission_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the step in which the victim gets traffic again.
-
-    The step is required only if the victim's name appeared in responses before the fault, as it does with agnhost's
-    netexec at /hostname. Otherwise its return can't be seen. The `poller` argument is what marks a step as required.
-    """
+    """The victim's return is required only if it can be seen: if its name appeared at /hostname before the fault."""
     pod = observation.victim.name
     failure_end = observation.injected + FAILURE_DURATION_S
     polls = [
@@ -104,11 +95,7 @@ def check_external_clients(record: InjectionRecord) -> list[Check]:
 
 
 def check_ejected(probe_name: str, record: InjectionRecord) -> Check:
-    """Check the share of requests to a probe that failed after the time limit for ejecting the endpoint.
-
-    The load balancer gets the policy's `taken-out` seconds to stop using the failing pod. From then until the failure
-    ends, at most `failed-percent` of the requests may fail.
-    """
+    """Check that at most `failed-percent` of a probe's requests failed after the policy's `taken-out` seconds."""
     limit_s = record.limit("taken-out")
     max_percent = record.limit("failed-percent")
     name = f"{probe_name}-taken-out"
@@ -200,7 +187,6 @@ def _responding_pods(url: str) -> frozenset[str]:
 
 @rollback_action("remove-packet-filter")
 def remove_filter(cluster: Cluster, node: str) -> None:
-    """Remove the packet filter. Does nothing if there is none, if the node has no nft, or if it is off."""
     if cluster.is_off(node):
         return
     shell(cluster, node, f"command -v nft > /dev/null || exit 0; nft 'add table {NFT_TABLE}; delete table {NFT_TABLE}'")

@@ -19,7 +19,6 @@ SELECTOR = "k8s-app=kube-proxy"
 
 
 def worker_dns_probes(context: ExperimentContext) -> list[Probe]:
-    """Return a DNS probe from a pod on the worker that loses its kube-proxy; none if there is no such pod."""
     try:
         return pod_dns.dns_probes(context, node_failures.busiest_worker(context).name)
     except ClusterError:

@@ -26,7 +26,6 @@ DIRECTION_BY_VICTIM_KIND: Mapping[str, Direction] = {"Network": Direction.BOTH, 
 
 
 def is_partitioned(context: ExperimentContext, victim: Victim) -> bool:
-    """Return whether the victim's nodes are still cut off."""
     if victim.kind == LINK_VICTIM_KIND:
         return not context.cluster.link_is_up(victim.node)
     return context.cluster.dropped_packets() > 0
@@ -62,11 +61,7 @@ class Partition(Fault):
     persistence = Persistence(is_partitioned)
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return the node or zone to cut off: the one that the test names, or else the one that `variant` describes.
-
-        The victim's kind tells `inject` what to do. "Link" takes one node's link down, "Network" drops packets in both
-        directions, and "Inbound" drops only the packets to the victim.
-        """
+        """The victim's kind tells `inject` whether to take a link down, or in which directions to drop packets."""
         on = context.on
         kind = "Inbound" if variant == "one-way" else "Network"
         if variant == "worker" and not isinstance(on, NamedZone):
@@ -89,10 +84,7 @@ class Partition(Fault):
             context.cluster.isolate(victim.nodes, DIRECTION_BY_VICTIM_KIND[victim.kind])
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Return the state of a link, or the number of dropped packets and etcd's leader.
-
-        Only etcd members outside the partition are queried, because a query to an isolated one would hang.
-        """
+        """Only etcd members outside the partition are queried, because a query to an isolated one would hang."""
         if victim.kind == LINK_VICTIM_KIND:
             return link_evidence(context, victim)
         return {
@@ -101,7 +93,6 @@ class Partition(Fault):
         }
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the link is down, or packets were dropped and an isolated etcd leader was replaced."""
         if victim.kind == LINK_VICTIM_KIND:
             return all_changed(before, after)
         dropped = _dropped_key(victim)
@@ -114,12 +105,10 @@ class Partition(Fault):
 
 
 def link_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
-    """Return whether the network link of the victim's node is "up" or "down"."""
     return {f"link of {victim.node}": "up" if context.cluster.link_is_up(victim.node) else "down"}
 
 
 def link_up_rollback(context: ExperimentContext, victim: Victim) -> Rollback:
-    """Return the rollback that brings the network link of the victim's node up."""
     return rollback(bring_link_up, f"bring the link of {victim.node} up", context.cluster, {"node": victim.node})
 
 
@@ -128,7 +117,6 @@ def _dropped_key(victim: Victim) -> str:
 
 
 def _nodes_in_zone_of(context: ExperimentContext, name: str) -> list[str]:
-    """Return the nodes in the same zone as node `name`. Raises `NoVictimError` if there is no other zone."""
     nodes = context.cluster.nodes()
     zone = next(node.zone for node in nodes if node.name == name)
     in_zone = sorted(node.name for node in nodes if node.zone == zone)
@@ -139,11 +127,9 @@ def _nodes_in_zone_of(context: ExperimentContext, name: str) -> list[str]:
 
 @rollback_action("restore-node-link")
 def bring_link_up(cluster: Cluster, node: str) -> None:
-    """Bring a node's network link up, unless it is up."""
     cluster.link_up(node)
 
 
 @rollback_action("remove-network-partition")
 def remove_partition(cluster: Cluster) -> None:
-    """Remove the packet filter rules of a network partition, if there are any."""
     cluster.rejoin()

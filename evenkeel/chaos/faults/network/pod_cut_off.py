@@ -75,11 +75,7 @@ class PodCutOff(Fault):
             pod_deletion.delete_pods(context, victim)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Send packets in both directions between the pod and its node, and return how many the filter has dropped.
-
-        The evidence also says whether a connection from the node timed out. For the variant `deleted`, it is the pod's
-        UID instead.
-        """
+        """Send packets in both directions between the pod and its node, and return how many the filter has dropped."""
         if victim.variant == DELETED_VARIANT:  # `inject` deletes the pod only after its filter is in place
             return pod_deletion.pod_uids(context, victim)
         pod_ip, node_ip = victim.addresses
@@ -106,7 +102,6 @@ exit $status"""
 
 @rollback_action("reconnect-pod")
 def reconnect(cluster: Cluster, node: str, uid: str) -> None:
-    """Remove the filter from the pod with this UID, if both still exist."""
     cluster.restore_node(node, _timer_name(uid), pod_filter.reconnect_script(uid))
 
 

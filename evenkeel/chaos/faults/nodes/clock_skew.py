@@ -41,7 +41,6 @@ SKEW_BY_VARIANT: Mapping[str, tuple[str, int]] = {
 
 
 def check_no_takeover(observation: Observation) -> list[Check]:
-    """Check that no leader changed."""
     changed = ", ".join(name for name in elections.ELECTED_COMPONENTS if elections.takeover(observation, name))
     message = f"the leader of {changed} changed although only a clock was wrong" if changed else "no leader changed"
     return [checked("leader-stays", not changed, message)]
@@ -105,7 +104,6 @@ class ClockSkew(Fault):
         return {f"seconds that the {source} is off": round((reported - datetime.now(UTC)).total_seconds())}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the clock of the same process was right before, and is now off by the injected offset."""
         _, offset_s = SKEW_BY_VARIANT[victim.variant]
         keys = before.keys() & after.keys()
         return bool(keys) and all(
@@ -132,6 +130,5 @@ def _api_server_date(context: ExperimentContext, node: str) -> datetime:
 
 @rollback_action("reset-clock")
 def reset_clock(cluster: Cluster, node: str, process: str) -> None:
-    """Remove the clock offset of a process. Does nothing if the process has exited or its node is off."""
     if not cluster.is_off(node):
         cluster.skew_clock(node, process, 0)

@@ -27,12 +27,7 @@ EVICTION_TIMEOUT_S = 30.0
 
 
 def evictable(rest: Rest, node: str) -> list[Pod]:
-    """Return the pods that a drain of a node must evict.
-
-    DaemonSet pods, mirror pods, finished pods and Evenkeel's node shell are left out.
-
-    Raises:
-        RestError: The pods could not be listed.
+    """Return the pods that a drain must evict.
 
     Source: Kubernetes documentation, "Safely Drain a Node".
     """
@@ -121,7 +116,6 @@ def evict(rest: Rest, pod: Pod) -> None:
 
 
 def cordon(rest: Rest, node: str) -> None:
-    """Mark a node as unschedulable. Raises `RestError`."""
     rest.merge(f"/api/v1/nodes/{quote_name(node)}", {"spec": {"unschedulable": True}})
 
 

@@ -32,21 +32,14 @@ rm -rf "$1"
 
 
 def free_inodes(cluster: Cluster, node: str) -> int:
-    """Return the number of free inodes in /run on a node."""
     return int(_run_script(cluster, node, _FREE))
 
 
 def total_inodes(cluster: Cluster, node: str) -> int:
-    """Return the inode limit of /run on a node."""
     return int(_run_script(cluster, node, _TOTAL))
 
 
 def exhaust(cluster: Cluster, node: str, tag: str) -> None:
-    """Use up the inodes of /run on a node, with files in a directory named after `tag`.
-
-    Raises:
-        ClusterError: The inode limit could not be lowered.
-    """
     _run_script(cluster, node, _EXHAUST, _filler_directory(tag))
 
 

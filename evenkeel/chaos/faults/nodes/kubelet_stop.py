@@ -26,10 +26,7 @@ KUBELET_TIMEOUT_S = 10.0
 
 
 def pods_replaced(observation: Observation) -> bool:
-    """Return whether the application's pods on the victim's node have Ready replacements.
-
-    A test may name a node that runs no pod of the application. In that case, return whether the node became NotReady.
-    """
+    """If a test has named a node that runs no pod of the application, that node only has to become NotReady."""
     if observation.victim.spares_application:
         return node_failures.all_nodes_became_not_ready(observation)
     return replacements.REPLICAS_RESTORED_EVENT in replacements.event_times(observation)
@@ -63,12 +60,7 @@ class KubeletStop(Fault):
     persistence = Persistence()
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return the systemd unit to stop on the chosen node: its kubelet or its container runtime.
-
-        The node is the one that the test names, or else the worker with the most Ready pods of the application. The
-        application's pods on that node are expected to be replaced once it is NotReady. If it runs no Ready pod of the
-        application, `spares_application` is set, and the experiment waits only for the node to become NotReady.
-        """
+        """Return the systemd unit to stop on the chosen node."""
         worker = node_failures.chosen_node(context)
         return Victim(
             "Service",  # a systemd unit, not a Kubernetes Service
@@ -82,7 +74,6 @@ class KubeletStop(Fault):
         context.cluster.stop_service(victim.node, victim.name)
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Return whether the kubelet renews its node's Lease, or whether it can list the runtime's pods."""
         if victim.name == SYSTEMD_UNIT_BY_VARIANT["kubelet"]:
             return {f"Lease {NODE_LEASE_NAMESPACE}/{victim.node}": _lease_state(context, victim.node)}
         return {f"running pods of {victim.node}": _runtime_state(context, victim.node)}
@@ -93,10 +84,7 @@ class KubeletStop(Fault):
 
 
 def _lease_state(context: ExperimentContext, node: str) -> str:
-    """Return a text that says whether the kubelet still renews its node's Lease.
-
-    The Lease is read twice, half of its duration apart. A running kubelet renews it after a quarter of its duration.
-    """
+    """Read the Lease twice, half of its duration apart. A running kubelet renews it after a quarter of its duration."""
     try:
         before = context.lease(node, NODE_LEASE_NAMESPACE)
         clock.sleep((before.spec.lease_duration_seconds or 40) / 2)
@@ -109,7 +97,6 @@ def _lease_state(context: ExperimentContext, node: str) -> str:
 
 
 def _runtime_state(context: ExperimentContext, node: str) -> str:
-    """Say whether the kubelet can list its runtime's pods. Raises `RestError` if the kubelet cannot be reached."""
     try:
         context.rest.request("GET", f"/api/v1/nodes/{quote_name(node)}/proxy/runningpods/", timeout_s=KUBELET_TIMEOUT_S)
     except RestError as error:
@@ -121,5 +108,4 @@ def _runtime_state(context: ExperimentContext, node: str) -> str:
 
 @rollback_action("start-node-service")
 def start_service(cluster: Cluster, node: str, service: str) -> None:
-    """Start a system service on a node. Does nothing if the service is running or the node is off."""
     cluster.start_service(node, service)

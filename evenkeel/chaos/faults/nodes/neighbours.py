@@ -20,8 +20,6 @@ POLLER_NAME = "neighbours"
 
 
 class Neighbour(msgspec.Struct, frozen=True, kw_only=True):
-    """The state of a pod in one poll."""
-
     node: str
     ready: bool
     restarts: int
@@ -49,20 +47,12 @@ def neighbour_poller(context: ExperimentContext) -> Poller:
 
 
 def count_on_node(context: ExperimentContext, node: str) -> int:
-    """Return how many pods of the application's namespace and kube-system are on a node.
-
-    Raises:
-        RestError: The pods could not be listed.
-    """
     on_node = {"fieldSelector": f"spec.nodeName={node}"}
     return sum(len(context.rest.items(path, Pod, on_node)) for path in _pod_paths(context))
 
 
 def disruptions(observation: Observation) -> list[tuple[float, str]]:
-    """Return `(time in seconds, description)` for each disruption of a pod on the victim's node since the injection.
-
-    A pod is disrupted when it is deleted, evicted or restarted, or stops being Ready.
-    """
+    """Return `(time in seconds, description)` for each disruption of a pod on the victim's node since the injection."""
     events = []
     for change in observation.after_injection:
         old = change.old
@@ -82,7 +72,6 @@ def disruptions(observation: Observation) -> list[tuple[float, str]]:
 
 
 def check_unharmed(events: Sequence[tuple[float, str]], pod_count: int, node: str, injected: float) -> Check:
-    """Check that there are no `disruptions` among the `pod_count` pods on a node. It is unknown without such pods."""
     name = "neighbours-unharmed"
     if not pod_count:
         return checked(name, None, f"no other pod runs on {node}, so none could be harmed")

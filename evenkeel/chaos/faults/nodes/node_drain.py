@@ -29,10 +29,7 @@ _REFUSED = "evictions that a budget refused"
 
 
 def require_drainable(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal for each budget that allows no eviction now, and for each pod without a controller.
-
-    For the variant `blocked`, the rule for budgets is reversed: the drain is refused unless a budget would block it.
-    """
+    """For the variant `blocked`, the rule for budgets is reversed: the drain is refused unless one would block it."""
     pods = evictable(context.rest, victim.node)
     refusals = app_pods.exhausted_budgets(context, pods)
     if victim.variant == BLOCKED_VARIANT:
@@ -48,7 +45,6 @@ def require_drainable(context: ExperimentContext, victim: Victim) -> list[Refusa
 
 
 def eviction_footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
-    """Return the pods that the drain hits as one footprint, with the budgets that limit how many go at a time."""
     pods = evictable(context.rest, victim.node)
     namespaces = sorted({pod.namespace for pod in pods})
     budgets = [budget for namespace in namespaces for budget in app_pods.binding_budgets(context.rest, namespace)]
@@ -59,16 +55,12 @@ def eviction_footprints(context: ExperimentContext, victim: Victim) -> list[Foot
 
 
 def retry_evictions(context: ExperimentContext, victim: Victim) -> Evidence:
-    """Request each eviction once, and return evidence that names the pods whose eviction a budget refused.
-
-    The budgets are read to confirm each refusal, because an overloaded API server also responds with status 429.
-    """
+    """Budgets are read to confirm each refusal, because an overloaded API server also responds with status 429."""
     held = [pod for pod in evict_once(context.rest, victim.node) if app_pods.exhausted_budgets(context, [pod])]
     return {_REFUSED: ", ".join(f"{pod.namespace}/{pod.name}" for pod in held)}
 
 
 def blocked_drain_poller(context: ExperimentContext) -> Poller | None:
-    """Return a poller for the number of pods that a blocked drain has yet to evict."""
     if context.variant != BLOCKED_VARIANT:
         return None
     node = node_failures.chosen_node(context).node
@@ -76,10 +68,7 @@ def blocked_drain_poller(context: ExperimentContext) -> Poller | None:
 
 
 def node_emptied_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the step in which the last pod leaves the node.
-
-    The step is required only for a blocked drain. In a normal drain, `inject` has already waited for an empty node.
-    """
+    """The step is required only for a blocked drain. Otherwise `inject` has already waited for an empty node."""
     node = observation.victim.node
     if observation.victim.variant == BLOCKED_VARIANT:
         at = observation.first_time(f"evictable/{node}", lambda count: count == 0)
@@ -145,7 +134,6 @@ class NodeDrain(Fault):
         }
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the node became cordoned, and is empty or, in a blocked drain, had an eviction refused."""
         if victim.variant == BLOCKED_VARIANT:
             key = _cordon_key(victim)
             return (before[key], after[key]) == ("yes", "no") and bool(after.get(_REFUSED))

@@ -15,11 +15,7 @@ from evenkeel.kube.clusters.cluster import Capability
 
 
 def is_noticed(observation: Observation) -> bool:
-    """Return whether the fault no longer has to wait for the node to become NotReady.
-
-    If the node ran replicas of the application, this is always True. The experiment then waits for their replacement,
-    which already shows that the cluster has noticed the failure.
-    """
+    """If the node ran replicas, the experiment awaits their replacement, which shows that the failure was noticed."""
     return observation.victim.replicas > 0 or node_failures.all_nodes_became_not_ready(observation)
 
 

@@ -15,10 +15,7 @@ from evenkeel.kube.clusters.cluster import Capability
 
 
 def node_is_back(observation: Observation) -> bool:
-    """Return whether the node is Ready again, was never NotReady, or was deleted.
-
-    The replacement of a deleted node is not awaited here, but later in the experiment.
-    """
+    """A deleted node counts as back, because its replacement is awaited later in the experiment."""
     not_ready, ready = node_failures.readiness_steps(observation)
     deleted = observation.first_time(f"node/{observation.victim.node}", lambda state: state is None)
     return not_ready.at is None or ready.at is not None or deleted is not None

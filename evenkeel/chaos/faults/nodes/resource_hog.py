@@ -53,15 +53,10 @@ _LOG_LINES = 2_000 * HOG_DURATION_S  # exceeds the limit after about five second
 
 
 def provide_images(context: ExperimentContext, victim: Victim) -> None:
-    """Make the hog's images available to the nodes."""
     context.cluster.load_images([helper_pods.RESOURCE_CONSUMER_IMAGE, helper_pods.AGNHOST_IMAGE])
 
 
 def hog_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return a step for each state of the hog, for its termination, and for each disruption of a neighbour.
-
-    The experiment waits for the termination only with a memory or disk hog. A step is required if it names a `poller`.
-    """
     states = _hog_states(observation)
     victim = observation.victim
     terminated = next((at for at, state in states if state.startswith(TERMINATED_STATES)), None)
@@ -79,7 +74,6 @@ def hog_steps(observation: Observation) -> list[RecoveryStep]:
 
 
 def check_isolation(observation: Observation) -> list[Check]:
-    """Check that no other pod on the node was harmed and, for inodes, that the node really could not start a pod."""
     node = observation.victim.node
     pod_count = neighbours.count_on_node(observation.context, node)
     unharmed = neighbours.check_unharmed(neighbours.disruptions(observation), pod_count, node, observation.injected)
@@ -87,7 +81,6 @@ def check_isolation(observation: Observation) -> list[Check]:
 
 
 def check_cannot_start(observation: Observation) -> Check:
-    """Check that the pod that was bound to the node without free inodes never ran."""
     states = [state for _, state in _hog_states(observation)]
     victim = observation.victim
     if not states:
@@ -98,11 +91,7 @@ def check_cannot_start(observation: Observation) -> Check:
 
 
 def is_exhausting(context: ExperimentContext, victim: Victim) -> bool:
-    """Return whether the fault is still in place.
-
-    A CPU hog must still run. With the variant `inodes`, the helper pod must still be unable to start. The memory and
-    disk hogs are meant to be terminated, so the result is always True for them.
-    """
+    """The memory and disk hogs are meant to be terminated, so they always count as in place."""
     running = helper_pods.pod_state(context.pod(NAMESPACE, victim.tag)) == "Running"
     return {CPU_VARIANT: running, INODES_VARIANT: not running}.get(victim.variant, True)
 
@@ -161,7 +150,6 @@ class ResourceHog(Fault):
         return {f"pod {victim.tag}": helper_pods.pod_state(context.pod(NAMESPACE, victim.tag))}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the CPU hog uses CPU, the inodes have run out, or the memory or disk hog was terminated."""
         [old] = before.values()
         [new] = after.values()
         if victim.variant == CPU_VARIANT:
@@ -181,7 +169,6 @@ class ResourceHog(Fault):
 
 @rollback_action("stop-resource-hog")
 def stop_hog(cluster: Cluster, pod: str, node: str, total_inodes: int) -> None:
-    """Delete the hog's pod, after restoring the inodes of `node` if one is given."""
     if node:
         inodes.restore_inodes(cluster, node, pod, total_inodes)
     helper_pods.delete_pod(cluster, pod)

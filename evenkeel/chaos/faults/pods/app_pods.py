@@ -45,13 +45,11 @@ def ready_pods(context: ExperimentContext, sort_key: Callable[[Pod], Any] = lamb
 
 
 def labelled_pods(context: ExperimentContext, labels: str) -> list[Pod]:
-    """Return the pods of the targeted applications that match a label selector now. Raises `RestError`."""
     own = {pod.metadata.uid for app_context in targeted(context) for pod in app_context.app_pods()}
     return [pod for pod in pods_with(context.rest, context.app_namespace, labels) if pod.metadata.uid in own]
 
 
 def labelled_victim(context: ExperimentContext, labels: str, variant: str) -> Victim:
-    """Return all `labelled_pods` as one victim. Raises `ClusterError` if there is none, or one must not be hit."""
     pods = labelled_pods(context, labels)
     if not pods or any(map(why_not_selectable, pods)) or any(map(context.is_lost_to_others, pods)):
         raise NoVictimError(f"{context.on} must be Ready, controlled, and spared by other faults; wait until they are")
@@ -59,10 +57,7 @@ def labelled_victim(context: ExperimentContext, labels: str, variant: str) -> Vi
 
 
 def leaders_first(context: ExperimentContext) -> list[Pod]:
-    """Return `ready_pods`, with the pods that hold a Lease first, because losing a standby would test nothing.
-
-    Without access to the Leases of their namespace, the order is by name. Raises `ClusterError`.
-    """
+    """Put the pods that hold a Lease first, if Leases may be read, because losing a standby would test nothing."""
     try:
         leases = context.rest.items(resource_path("coordination.k8s.io/v1/leases", context.app_namespace), Lease)
     except RestError as error:
@@ -112,10 +107,7 @@ def _awaits_switchover(rest: Rest, budget: PodDisruptionBudget) -> bool:
 
 
 def includes_all_ready_pods(victim: Victim, pods: Sequence[Pod]) -> bool:
-    """Return whether `victim` includes every Ready pod among `pods`.
-
-    Such a fault needs the user's consent to an outage, and that consent overrides a PodDisruptionBudget.
-    """
+    """Return whether `victim` includes every Ready pod among `pods`."""
     return all(pod.metadata.uid in victim.uids for pod in pods if pod.ready)
 
 
@@ -135,5 +127,4 @@ def exhausted_budgets(context: ExperimentContext, pods: Sequence[Pod]) -> list[R
 
 
 def is_exhausted(budget: PodDisruptionBudget) -> bool:
-    """Return whether a PodDisruptionBudget allows no disruption now."""
     return not (budget.status and budget.status.disruptions_allowed)

@@ -34,35 +34,24 @@ PERMISSIONS = (
 
 
 class ScalingState(msgspec.Struct, frozen=True):
-    """The state of a Deployment and its autoscaler in one poll."""
-
     replicas: int  # the Deployment's spec.replicas
     active: str  # the ScalingActive condition: "True", or "False: REASON"
 
 
 def busy_spec() -> dict[str, Any]:
-    """Return the spec of a pod that uses all the CPU that it requests."""
     limits = {"cpu": "60m", "memory": "32Mi"}
     return helper_pods.pod_spec(helper_pods.RESOURCE_CONSUMER_IMAGE, [helper_pods.STRESS_BINARY, "--cpu", "1"], limits)
 
 
 def create_workload(rest: Rest, workload: str) -> None:
-    """Create the Deployment and its autoscaler. Each pod uses its whole CPU limit, twice the target utilization.
-
-    Raises:
-        RestError: The API server rejected an object.
-    """
+    """Create the Deployment and its autoscaler. Each pod uses its whole CPU limit, twice the target utilization."""
     template = Path(__file__).with_suffix(".yaml")
     for manifest in helper_pods.render_manifest(template, workload=workload, fewest=MIN_REPLICAS, pod=busy_spec()):
         helper_pods.create_object(rest, manifest)
 
 
 def wait_for_scale_up(context: ExperimentContext, workload: str) -> None:
-    """Wait until the autoscaler is active and has scaled the Deployment up.
-
-    Raises:
-        ClusterError: That did not happen within `SCALE_UP_TIMEOUT_S`.
-    """
+    """Wait until the autoscaler is active and has scaled the Deployment up."""
     state = None
     for _ in attempts(SCALE_UP_TIMEOUT_S, every_s=1.0):
         state = read_states(context).get(_change_key(workload))
@@ -75,11 +64,7 @@ def wait_for_scale_up(context: ExperimentContext, workload: str) -> None:
 
 
 def read_states(context: ExperimentContext) -> dict[str, ScalingState]:
-    """Return the state of each such Deployment that has an autoscaler, by the key `scaled/NAME`.
-
-    Raises:
-        RestError: The objects could not be listed.
-    """
+    """Return the state of each such Deployment that has an autoscaler, by the key `scaled/NAME`."""
     selector = {"labelSelector": f"{helper_pods.ROLE_LABEL}={POD_ROLE}"}
     workloads = context.rest.items(DEPLOYMENTS_PATH, Deployment, selector, timeout_s=POLL_TIMEOUT_S)
     scalers = context.rest.items(AUTOSCALERS_PATH, HorizontalPodAutoscaler, selector, timeout_s=POLL_TIMEOUT_S)
@@ -92,7 +77,6 @@ def read_states(context: ExperimentContext) -> dict[str, ScalingState]:
 
 
 def scaling_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for `read_states`."""
     return Poller(POLLER_NAME, lambda: {"scaled": "", **read_states(context)}, 0.5)
 
 
@@ -102,7 +86,6 @@ def scaling_states(observation: Observation) -> list[tuple[float, ScalingState]]
 
 
 def check_not_scaled_down(states: Sequence[tuple[float, ScalingState]]) -> Check:
-    """Check that the Deployment never had fewer replicas than in the first of `states`."""
     if not states:
         return checked("size-kept", None, "the autoscaled workload was never seen")
     initial = states[0][1].replicas
@@ -117,11 +100,6 @@ def first_inactive(observation: Observation) -> tuple[float | None, str]:
 
 
 def delete_workload(rest: Rest, workload: str) -> None:
-    """Delete the autoscaler and the Deployment, if they exist.
-
-    Raises:
-        RestError: A deletion failed.
-    """
     rest.delete(f"{AUTOSCALERS_PATH}/{quote_name(workload)}")
     rest.delete(f"{DEPLOYMENTS_PATH}/{quote_name(workload)}", body={"propagationPolicy": "Background"})
 

@@ -102,7 +102,6 @@ def watch(
 
 
 def has_stayed_healthy(pod: Pod) -> bool:
-    """Return whether `pod` has been Ready for its `trial_s`."""
     return pod.ready and _ready_s(pod) >= trial_s(pod)
 
 

@@ -30,10 +30,7 @@ done
 
 
 def default_container(pod: Pod) -> str:
-    """Return the name of the container that kubectl uses by default: the annotated one, or else the first.
-
-    The order is taken from the pod's spec, because the container statuses are sorted by name.
-    """
+    """Return the container that kubectl would use. The spec gives the order, because statuses are sorted by name."""
     names = [container.name for container in pod.spec.containers or ()]
     annotated = (pod.metadata.annotations or {}).get("kubectl.kubernetes.io/default-container", "")
     return annotated if annotated in names else names[0]
@@ -62,14 +59,7 @@ class ContainerKill(Fault):
     observers = (Poll(other_pods_poller), Steps(restarts.app_pod_steps))
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return the pod with the fewest restarts, because the kubelet's back-off grows with each one.
-
-        If the test names several workloads, one such pod of each is returned. If it names labels, those select the
-        victim instead.
-
-        Raises:
-            NoVictimError: No pod is Ready, or the selected pod reports no running container.
-        """
+        """Return the pod with the fewest restarts, because the kubelet's back-off grows with each one."""
         if isinstance(context.on, LabelledPods):
             return app_pods.labelled_victim(context, context.on.labels, variant)
         by_workload = [app_pods.ready_pods(app, lambda pod: (pod.restarts, pod.name)) for app in targeted(context)]
@@ -106,7 +96,6 @@ def _containers(context: ExperimentContext, victim: Victim) -> list[Victim]:
 
 
 def _kill(context: ExperimentContext, victim: Victim) -> None:
-    """Send SIGKILL to every process of the victim's container. Raises `ClusterError` if none was found."""
     container_id = restarts.container_status(context, victim).container_id.rpartition("/")[2]
     result = context.cluster.exec(victim.node, ["sh", "-c", KILL_SCRIPT, "sh", container_id])
     if not result.stdout.split():

@@ -32,7 +32,6 @@ class ControllerRevision(Object):
 
 
 def tagged(rest: Rest, namespace: str, tag: str) -> list[ControllerRevision]:
-    """Return the ControllerRevisions of the test revision with this tag. Raises `RestError`."""
     listed = rest.items(resource_path(_COLLECTION, namespace), ControllerRevision)
     return [
         revision
@@ -49,10 +48,7 @@ def remove(rest: Rest, app: Application, tag: str, check: Callable[[], None] = l
 
 
 def delete(rest: Rest, namespace: str, name: str, uid: str) -> None:
-    """Delete a ControllerRevision. Raises `RestError`.
-
-    If the deletion is forbidden, only log a warning, because the built-in role `edit` may only read these objects.
-    """
+    """A forbidden deletion is only logged, because the built-in role `edit` may only read ControllerRevisions."""
     try:
         rest.delete_by_uid(resource_path(_COLLECTION, namespace, name), uid)
     except RestError as error:
@@ -67,7 +63,6 @@ def delete(rest: Rest, namespace: str, name: str, uid: str) -> None:
 
 
 def replace_pods(rest: Rest, app: Application, tag: str, check: Callable[[], None] = lambda: None) -> None:
-    """Wait until the reverted test revision with this tag has no pods, as `await_replacement` does."""
     await_replacement(rest, app, lambda pod: pod.annotations.get(TAG_ANNOTATION) == tag, check)
 
 

@@ -43,7 +43,6 @@ class _Written(msgspec.Struct):
 
 
 def raise_if_crashed(rest: Rest, pods: Sequence[Pod], old: Collection[str]) -> None:
-    """Raise `NewPodError` if one of a workload's `pods` has crashed, apart from those whose UID is in `old`."""
     for pod in pods:
         if pod.metadata.uid not in old and (crash := _crash(rest, pod)):
             changes = _likely_changes(rest, pod, [other for other in pods if other.metadata.uid in old])
@@ -70,7 +69,6 @@ def _crash(rest: Rest, pod: Pod) -> str:
 
 
 def start_failure(status: ContainerStatus) -> str:
-    """Return the reason for which a container waits if that is one of `FAILURES`, or else an empty string."""
     waiting = status.state.waiting
     return waiting.reason if waiting is not None and waiting.reason in FAILURES else ""
 
@@ -110,10 +108,7 @@ def _images(rest: Rest, pod: Pod) -> dict[str, str]:
 
 
 def changed_configuration(rest: Rest, pod: Pod) -> Iterator[str]:
-    """Describe each readable ConfigMap and Secret of `pod` that was written or deleted after the pod's creation.
-
-    Raises `RestError`.
-    """
+    """Describe each readable ConfigMap and Secret of `pod` that was written or deleted after the pod's creation."""
     used = {
         (reference.kind.__name__, reference.name, reference.optional)
         for _, container in pod.spec.all_containers

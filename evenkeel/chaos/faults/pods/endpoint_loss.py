@@ -34,7 +34,6 @@ REMOVAL_TIMEOUT_S = 30.0
 
 
 def require_no_leftovers(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal if pods of the test Service exist from an earlier run."""
     refusal = Refusal(
         str(victim), "already exists", "an interrupted run left it behind: remove it with `evenkeel cluster heal`"
     )
@@ -77,7 +76,6 @@ def endpoint_steps(observation: Observation) -> list[RecoveryStep]:
 
 
 def check_endpoints_and_traffic(observation: Observation) -> list[Check]:
-    """Check that exactly one endpoint was removed and restored, and that traffic followed the endpoint list."""
     polls = endpoints.polls(observation)
     return [endpoints.check_endpoint_count(polls), endpoints.check_only_ready_reached(polls)]
 
@@ -107,7 +105,6 @@ class EndpointLoss(Fault):
         return Victim("Service", endpoints.SERVICE_NAME, NAMESPACE, reason=reason, variant=variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:
-        """Delete one pod of the Service, or keep it out of the endpoints for `UNREADY_DURATION_S` and let it return."""
         pod = endpoints.service_pods(context)[0].name
         if victim.variant == DELETED_VARIANT:
             context.rest.delete(f"{helper_pods.PODS_PATH}/{quote_name(pod)}", missing_ok=False)

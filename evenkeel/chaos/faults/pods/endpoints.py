@@ -44,8 +44,6 @@ PERMISSIONS = (
 
 
 class ServicePoll(msgspec.Struct, frozen=True, kw_only=True):
-    """The result of one poll of the test Service."""
-
     started_at: float = msgspec.field(name="began")  # monotonic seconds; a poll takes a while on a busy cluster
     ready_endpoints: frozenset[str] = msgspec.field(name="listed")  # the pods that are ready endpoints
     responding_pods: frozenset[str] = msgspec.field(name="reached")  # the pods that responded through the Service
@@ -56,7 +54,6 @@ class _DialResponse(msgspec.Struct):
 
 
 def server_spec() -> dict[str, Any]:
-    """Return the spec of the Service's pods."""
     pod = helper_pods.pod_spec(
         helper_pods.AGNHOST_IMAGE,
         ["/agnhost", "netexec", f"--http-port={PORT}"],
@@ -68,11 +65,6 @@ def server_spec() -> dict[str, Any]:
 
 
 def create_service(context: ExperimentContext) -> None:
-    """Create the Service and its pods, and wait until all are ready endpoints.
-
-    Raises:
-        ClusterError: An object could not be created, or the pods were not ready within `CREATE_TIMEOUT_S`.
-    """
     context.cluster.load_images([helper_pods.AGNHOST_IMAGE])
     pod = server_spec()
     for manifest in helper_pods.render_manifest(Path(__file__).with_suffix(".yaml"), replicas=REPLICAS, pod=pod):
@@ -96,31 +88,19 @@ def create_service(context: ExperimentContext) -> None:
 
 
 def service_pods(context: ExperimentContext) -> list[Pod]:
-    """Return the Service's pods that are not terminating, in order of name.
-
-    Raises:
-        RestError: The pods could not be listed.
-    """
     selector = {"labelSelector": f"{helper_pods.ROLE_LABEL}={SERVICE_NAME}"}
     pods = context.rest.items(helper_pods.PODS_PATH, Pod, selector, timeout_s=POLL_TIMEOUT_S)
     return sorted((pod for pod in pods if not pod.metadata.deletion_timestamp), key=lambda pod: pod.name)
 
 
 def open_new_readiness_gates(context: ExperimentContext) -> None:
-    """Set the readiness gate to true on each of the Service's pods that does not have the condition yet."""
     for pod in service_pods(context):
         if not any(condition.type == READINESS_GATE for condition in pod.status.conditions or ()):
             set_readiness_gate(context.rest, pod.name, ready=True)
 
 
 def set_readiness_gate(rest: Rest, pod: str, *, ready: bool) -> None:
-    """Set the condition of a pod's readiness gate.
-
-    Raises:
-        RestError: The pod's status could not be patched.
-
-    Source: Kubernetes documentation, "Pod Lifecycle", on pod readiness.
-    """
+    """Source: Kubernetes documentation, "Pod Lifecycle", on pod readiness."""
     condition = {"type": READINESS_GATE, "status": "True" if ready else "False"}
     path = f"{helper_pods.PODS_PATH}/{quote_name(pod)}/status"
     body = {"status": {"conditions": [condition]}}
@@ -223,7 +203,6 @@ def check_only_ready_reached(polls: Sequence[tuple[float, ServicePoll]], limit_s
 
 @rollback_action("delete-test-service")
 def delete_service(cluster: Cluster) -> None:
-    """Delete the Service, its ReplicaSet and its pods, if they exist."""
     rest = Rest.for_cluster(cluster)
     rest.delete(f"{SERVICES_PATH}/{quote_name(SERVICE_NAME)}")
     rest.delete(f"{REPLICA_SETS_PATH}/{quote_name(SERVICE_NAME)}", body={"propagationPolicy": "Background"})

@@ -45,7 +45,6 @@ PROMETHEUS_TIMEOUT_S = 2.0
 
 
 def create_autoscaled_workload(context: ExperimentContext, victim: Victim) -> None:
-    """Create a workload and wait until its autoscaler has scaled it up, if the variant is the metrics API."""
     if victim.variant == METRICS_SERVER_VARIANT:
         context.cluster.load_images([helper_pods.RESOURCE_CONSUMER_IMAGE])
         autoscaled.create_workload(context.rest, victim.tag)
@@ -53,7 +52,6 @@ def create_autoscaled_workload(context: ExperimentContext, victim: Victim) -> No
 
 
 def dry_run(context: ExperimentContext, victim: Victim) -> None:
-    """Raise `RestError` if the cluster would reject the pods of the autoscaled test workload."""
     if victim.variant == METRICS_SERVER_VARIANT:
         helper_pods.dry_run(context.rest, autoscaled.busy_spec())
 
@@ -66,7 +64,6 @@ def metrics_server_footprints(context: ExperimentContext, victim: Victim) -> lis
 
 
 def autoscaler_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the required step in which the autoscaler reports that it is inactive; none for Prometheus."""
     if observation.victim.variant == PROMETHEUS_VARIANT:
         return []
     at, condition = autoscaled.first_inactive(observation)
@@ -75,14 +72,12 @@ def autoscaler_steps(observation: Observation) -> list[RecoveryStep]:
 
 
 def check_no_side_effects(observation: Observation) -> list[Check]:
-    """Check that the workload kept its replicas without the metrics API, or nothing changed without Prometheus."""
     if observation.victim.variant == METRICS_SERVER_VARIANT:
         return [autoscaled.check_not_scaled_down(autoscaled.scaling_states(observation))]
     return [check_nothing_changed(observation)]
 
 
 def check_nothing_changed(observation: Observation) -> Check:
-    """Check that no polled node, leader, endpoint or pod changed after the injection."""
     # The keys of cluster objects have the form KIND/NAME, such as "node/worker-1".
     changed = ", ".join(sorted({change.key for change in observation.after_injection if "/" in change.key}))
     message = f"changed meanwhile: {changed}" if changed else "no node, leader, endpoint or pod changed"
@@ -168,7 +163,6 @@ class MetricsGone(Fault):
 
 @rollback_action("start-prometheus")
 def start_prometheus(cluster: Cluster) -> None:
-    """Start the cluster's Prometheus, unless it is running."""
     cluster.start_monitoring()
 
 
@@ -199,7 +193,6 @@ def scale_back(cluster: Cluster, namespace: str, deployment: str, replicas: int,
 
 
 def _metrics_deployment(context: ExperimentContext) -> Deployment:
-    """Return the Deployment behind the metrics API. Raises `NoVictimError` if there is none."""
     try:
         return metrics_deployment(context.rest)
     except LookupError as error:
@@ -218,7 +211,6 @@ def _scale(rest: Rest, namespace: str, deployment: str, replicas: int, **precond
 
 
 def _prometheus_state(url: str) -> str:
-    """Return the start time of the Prometheus at `url`, or `NO_RESPONSE_EVIDENCE`."""
     try:
         with urlopen(f"{url}/api/v1/status/runtimeinfo", timeout=PROMETHEUS_TIMEOUT_S) as response:
             return f"started {json.load(response)['data']['startTime']}"

@@ -22,10 +22,7 @@ KILL_VARIANT = "kill"
 
 
 def other_pods_poller(context: ExperimentContext) -> Poller | None:
-    """Return a poller for the pods of all targeted applications except the first, or None if there are no others.
-
-    Every experiment already polls the first application.
-    """
+    """Poll the applications after the first, which every experiment polls already."""
     selectors = [(app_context, app_context.workload().spec.selector) for app_context in targeted(context)[1:]]
     if not selectors:
         return None
@@ -39,7 +36,6 @@ def other_pods_poller(context: ExperimentContext) -> Poller | None:
 
 
 def replacement_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the steps in which each targeted application replaces its pod."""
     contexts = targeted(observation.context)
     return [
         replace(step, component=app_context.app_name) if len(contexts) > 1 else step

@@ -52,7 +52,6 @@ class ProcessFreeze(Fault):
         )
 
     def evidence(self, context: ExperimentContext, victim: Victim) -> Evidence:
-        """Return what the node's kernel reports about the threads of the processes that got the signal."""
         states = _process_states(context, victim)
         return {"stopped processes": states["stopped"], "processes that still run": states["running"]}
 
@@ -66,7 +65,6 @@ class ProcessFreeze(Fault):
 
 @rollback_action("thaw-pod")
 def thaw(cluster: Cluster, node: str, uid: str) -> None:
-    """Let the frozen processes of the pod with this UID continue, if any are left."""
     name = timer_name(uid)
     cluster.restore_node(node, name, freezing.rollback_script(name))
 
@@ -76,5 +74,4 @@ def _process_states(context: ExperimentContext, victim: Victim) -> Counter[str]:
 
 
 def timer_name(uid: str) -> str:
-    """Return the name of the node's timer that lets the processes of the pod with this UID continue."""
     return f"freeze-{pod_filter.checked_uid(uid)}"

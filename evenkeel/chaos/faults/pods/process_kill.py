@@ -55,10 +55,7 @@ def _containers(victim: Victim) -> tuple[HitContainer, ...]:
 
 
 def _choose(context: ExperimentContext, container: HitContainer) -> tuple[Process, Process]:
-    """Return the container's main process and the process to kill.
-
-    Raises `NoVictimError` if the main process has no descendant, and `ClusterError` if the node can't be queried.
-    """
+    """Return the container's main process and the process to kill."""
     processes = container.processes(context)
     if (largest := signals.largest_descendant(processes)) is None:
         raise NoVictimError(f"the main process in {container} has no child process; use container-kill")
@@ -66,7 +63,6 @@ def _choose(context: ExperimentContext, container: HitContainer) -> tuple[Proces
 
 
 def _kill(context: ExperimentContext, container: HitContainer) -> None:
-    """Send SIGKILL to the container's largest child process. If that process has just ended, choose again."""
     for _ in range(MAX_ATTEMPTS):
         main, largest = _choose(context, container)
         result = context.cluster.exec(container.pod.node, ["sh", "-c", signals.send_script(largest, Signal.KILL)])
@@ -83,10 +79,7 @@ def _state(context: ExperimentContext, container: HitContainer) -> str:
 
 
 def _steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the pods' restart steps, all of them optional and without a time limit.
-
-    A container need not restart when a child process dies. If it does, the kubelet's back-off may delay the restart.
-    """
+    """All steps are optional and untimed: a container need not restart when a child dies, and it may back off."""
     return [replace(step, poller="", timed=False) for step in restarts.app_pod_steps(observation)]
 
 
@@ -114,12 +107,7 @@ class ProcessKill(Fault):
     is_gradual = True  # the pod still looks healthy until its main process reacts
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return the pod with the fewest restarts of each workload. A dry run does not look at their processes.
-
-        Raises:
-            NoVictimError: No pod is Ready, or a main process has no descendant.
-            ClusterError: The API server or a node did not respond.
-        """
+        """Return the pod with the fewest restarts of each workload. A dry run does not look at their processes."""
         pods = [_chosen_pod(app_context) for app_context in targeted(context)]
         containers = () if context.cluster.dry_run else tuple(map(_container_of, pods))
         run_concurrently(partial(_choose, context), containers)

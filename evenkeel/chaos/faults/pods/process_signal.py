@@ -79,7 +79,6 @@ class HitContainer:
 
     @classmethod
     def of(cls, pod: Pod, name: str) -> HitContainer:
-        """Return a container of the pod. Raises `NoVictimError` if it does not run."""
         victim, running = Victim.from_pods(pod), unresponsive.running_containers(pod)
         if not running.get(name):  # an empty id would match every process of the node
             raise NoVictimError(f"{victim} runs no container {name}; choose from {', '.join(running)}")
@@ -93,7 +92,6 @@ class HitContainer:
         return signals.parse(shell(context.cluster, self.pod.node, signals.list_script(self.runtime_id, command)))
 
     def state(self, context: ExperimentContext, signal: Signal) -> str:
-        """Return the state of the receiver. Raises `ClusterError`."""
         process = _find(self.receiver, self.processes(context))
         if process is None:
             return ENDED
@@ -159,7 +157,6 @@ class ProcessSignal(Fault):
             self.is_gradual = True  # the pod still looks healthy while its process shuts down
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return the Ready pod with the fewest restarts, and remember the container and process to signal."""
         pod = app_pods.ready_pods(context, sort_key=lambda pod: (pod.restarts, pod.name))[0]
         container = self._choice.container or default_container(pod)
         self._container = HitContainer.of(pod, container)
@@ -191,7 +188,6 @@ class ProcessSignal(Fault):
         return {"process": self._container.state(context, self._signal), "handles the signal": is_handled}
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the signal stopped or ended the process, or was delivered to the process's handler."""
         if self._signal.stops:
             return bool(after["process"] == STOPPED)
         return after["process"] in ((RUNNING, ENDED) if after["handles the signal"] else (ENDED,))
@@ -213,7 +209,6 @@ class ProcessSignal(Fault):
 
 
 def _find(wanted: Process | None, processes: Sequence[Process]) -> Process | None:
-    """Return the current entry of `wanted` in `processes`, or None if that process has ended."""
     return next((process for process in processes if wanted and process.identity == wanted.identity), None)
 
 

@@ -58,9 +58,5 @@ def remove(
 
 
 def _with_running_pods(rest: Rest, app: Application) -> set[str]:
-    """Return the names of the controllers that still have pods, including terminating pods.
-
-    A ReplicaSet's status does not count terminating pods. The strategy Recreate finds the pods that it must wait for
-    through their ReplicaSet. If that ReplicaSet were deleted too early, new pods would start beside the old ones.
-    """
+    """Return the controllers that still have pods. A ReplicaSet's status would not count terminating ones."""
     return {pod.controller.name for pod in read_pods(rest, app.namespace) if pod.controller and not pod.finished}

@@ -69,25 +69,19 @@ class RolloutState(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def ready(self) -> int:
-        """The number of Ready pods of both revisions."""
         return self.old_ready + self.new_ready
 
     @property
     def uids(self) -> frozenset[str]:
-        """The UIDs of the pods of both revisions."""
         return self.old_uids | self.new_uids
 
 
 def readiness_probes(template: Template) -> Probes:
-    """Return each container's readiness probe by container name, for the rollback of a bad revision.
-
-    Only the probes are recorded, because the rest of a template may hold secrets.
-    """
+    """Only the readiness probes are recorded for the rollback, because the rest of a template may hold secrets."""
     return {container["name"]: container.get("readinessProbe") for container in template["spec"]["containers"]}
 
 
 def with_test_revision(template: Template, tag: str, probes: Probes) -> Template:
-    """Return the template with the tag, and with a failing probe in place of each of `probes`."""
     template = deepcopy(template)
     template.setdefault("metadata", {}).setdefault("annotations", {})[TAG_ANNOTATION] = tag
     for container in template["spec"]["containers"]:
@@ -138,11 +132,6 @@ def kept_pods(workload: Workload) -> set[str]:
 
 
 def tagged_replica_sets(rest: Rest, namespace: str, tag: str) -> list[ReplicaSet]:
-    """Return the ReplicaSets of the test revision with this tag.
-
-    Raises:
-        RestError: The ReplicaSets could not be listed.
-    """
     listed = _replica_sets(rest, namespace)
     return [
         replica_set
@@ -152,11 +141,6 @@ def tagged_replica_sets(rest: Rest, namespace: str, tag: str) -> list[ReplicaSet
 
 
 def replicas_by_revision(rest: Rest, namespace: str, *, timeout_s: float = TIMEOUT_S) -> dict[str, int]:
-    """Return the desired replicas of each ReplicaSet in a namespace, by its revision label.
-
-    Raises:
-        RestError: The ReplicaSets could not be listed.
-    """
     listed = _replica_sets(rest, namespace, timeout_s)
     return {
         revision_of(replica_set.labels): 1 if replica_set.spec.replicas is None else replica_set.spec.replicas
@@ -169,7 +153,6 @@ def _replica_sets(rest: Rest, namespace: str, timeout_s: float = TIMEOUT_S) -> l
 
 
 def rollout_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for the `RolloutState` of each targeted application, with the key `revisions/NAME`."""
     contexts = targeted(context)
     return Poller(
         POLLER_NAME,
@@ -179,7 +162,6 @@ def rollout_poller(context: ExperimentContext) -> Poller:
 
 
 def read_state(context: ExperimentContext) -> RolloutState:
-    """Return the state of the application's rollout. Raises `RestError`."""
     workload = context.workload()
     pods = [pod for pod in context.app_pods(workload.spec.selector) if not pod.metadata.deletion_timestamp]
     new = [pod for pod in pods if TAG_ANNOTATION in pod.annotations]
@@ -221,11 +203,7 @@ def lost_pods(states: Sequence[RolloutState]) -> set[str]:
 
 
 def widest_bounds(observation: Observation) -> RolloutBounds:
-    """Return rollout bounds that are wide enough for every replica count that was observed. Raises `RestError`.
-
-    The workload may be scaled during the rollout, which changes its bounds. The result allows the lowest number of
-    Ready pods, and the highest total number of pods, that any of those bounds allowed.
-    """
+    """Return bounds that are wide enough for every observed replica count, as the workload may be scaled meanwhile."""
     key = f"revisions/{observation.context.app_name}"
     states = [state for change in observation.changes if change.key == key for state in (change.old, change.new)]
     seen = [state.bounds for state in states if state and state.bounds]
@@ -263,7 +241,6 @@ def check_rollout_stalls(states: Sequence[tuple[float, RolloutState]], bounds: R
 
 
 def check_no_traffic(observation: Observation) -> Check:
-    """Check that no pod of the test revision was ever a ready endpoint of a Service."""
     new_pods = frozenset[str]().union(*(state.new_pods for _, state in rollout_states(observation)))
     listed = [
         frozenset(change.new or ()) for change in observation.after_injection if change.key.startswith("endpoints/")
@@ -328,10 +305,7 @@ def _remove(rest: Rest, app: Application, tag: str, probes: Probes, check: Calla
 
 @rollback_action("restore-deployments")
 def restore_deployments(cluster: Cluster, namespace: str, deployments: Sequence[Mapping[str, Any]]) -> None:
-    """Restore several Deployments at once. Each item has the other arguments of `restore_deployment`.
-
-    Every one is tried, and the first error is raised afterwards.
-    """
+    """Each item has the other arguments of `restore_deployment`. All are tried, and the first error is raised."""
     run_concurrently(
         lambda index: restore_deployment(cluster, namespace, **deployments[index]), range(len(deployments))
     )

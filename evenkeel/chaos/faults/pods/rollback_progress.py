@@ -23,19 +23,16 @@ class RollbackProgress:
         self._progressed = clock.now()
 
     def attempts(self, every_s: float) -> Iterator[int]:
-        """Yield every `every_s` seconds, and stop once `note` has seen no progress for `POD_TIMEOUT_S`."""
         for number in attempts(math.inf, every_s):
             yield number
             if clock.now() - self._progressed > POD_TIMEOUT_S:
                 return
 
     def note(self, remaining: int) -> None:
-        """Note how many pods of the test revision there are now."""
         if remaining < self._fewest:
             self._fewest, self._progressed = remaining, clock.now()
 
     def stalled(self, name: str) -> RollbackError:
-        """Return the error for a workload that has replaced no pod for `POD_TIMEOUT_S`."""
         return RollbackError(
             f"{name} has replaced no pod of the test revision in {POD_TIMEOUT_S:.0f} s: see its events"
         )

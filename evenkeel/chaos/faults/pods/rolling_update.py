@@ -60,12 +60,10 @@ _COMPLETION_TEXTS = {
 
 
 def require_working_strategy(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal for each targeted workload that is paused, or whose rollout would never begin or finish."""
     return [refusal for app_context in targeted(context) for refusal in _strategy_refusals(app_context)]
 
 
 def _strategy_refusals(context: ExperimentContext) -> list[Refusal]:
-    """Return the first reason why a rollout of one workload would not begin or finish, or an empty list."""
     workload = context.workload()
     if isinstance(workload, Deployment) and workload.spec.paused:
         return [Refusal(context.app, "is paused", "nothing would be rolled out: `kubectl rollout resume` it first")]
@@ -85,7 +83,6 @@ def _strategy_refusals(context: ExperimentContext) -> list[Refusal]:
 
 
 def dry_run(context: ExperimentContext, victim: Victim) -> None:
-    """Raise `RestError` if the cluster would reject a change of a targeted workload's pod template."""
     patch = {"spec": {"template": {"metadata": {"annotations": {revisions.TAG_ANNOTATION: victim.tag}}}}}
     for app_context in targeted(context):
         path = application.api_path(app_context.applications[0])
@@ -146,10 +143,7 @@ def _about(workload: str, found: _Found) -> _Found:
 
 
 def _for_each_workload(find: Callable[[Observation], list[_Found]]) -> Callable[[Observation], list[_Found]]:
-    """Return a function that calls `find` once for each targeted workload, and joins the steps or checks.
-
-    If the victim lists its workloads in `members`, each result names its workload.
-    """
+    """Return a function that joins the results of `find` for each workload that the fault hits."""
     return lambda observation: [
         _about(part.name, found) if observation.victim.members else found
         for app_context, part in _parts(observation.context, observation.victim)
@@ -180,7 +174,6 @@ def rollout_steps(observation: Observation) -> list[RecoveryStep]:
 
 
 def check_rollout(observation: Observation) -> list[Check]:
-    """Check that the rollout stayed within its strategy, and that a bad revision stalled and got no traffic."""
     states = revisions.rollout_states(observation)
     bounds = revisions.widest_bounds(observation)
     results = [revisions.check_within_bounds(states, bounds)]
@@ -226,11 +219,7 @@ class RollingUpdate(Fault):
     rolled_out = staticmethod(targeted)
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return the workloads to update as one victim, with a unique tag that marks the pods of the new revision.
-
-        They are the workloads that the test names, or else the application. Raises `NoVictimError` if one of them has
-        no pod template.
-        """
+        """Return the workloads to update as one victim, with a unique tag that marks the pods of the new revision."""
         apps = [app_context.applications[0] for app_context in targeted(context)]
         for app in apps:
             if app.kind not in application.TEMPLATE_KINDS:
@@ -270,7 +259,6 @@ class RollingUpdate(Fault):
 
 
 def _roll_out(context: ExperimentContext, victim: Victim) -> None:
-    """Give one workload the test revision. For the variant `rollback`, revert it soon after its first pod appears."""
     app = context.applications[0]
     probes = _replaced_probes(context, victim)
     edit = partial(revisions.with_test_revision, tag=victim.tag, probes=probes)
@@ -306,7 +294,6 @@ def _revision_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
 
 
 def restore_arguments(context: ExperimentContext, victim: Victim) -> dict[str, Any]:
-    """Return the arguments of `restore_deployment` for the victim, except for its namespace."""
     kind = context.applications[0].kind
     arguments: dict[str, Any] = {"kind": kind, "deployment": victim.name, "tag": victim.tag}
     return arguments | {"probes": _replaced_probes(context, victim), "min_ready_s": _min_ready_s(context)}
@@ -318,7 +305,6 @@ def _min_ready_s(context: ExperimentContext) -> int | None:
 
 
 def _replaced_probes(context: ExperimentContext, victim: Victim) -> revisions.Probes:
-    """Return the readiness probes that the test revision replaces. A good revision replaces none."""
     if victim.variant == GOOD_REVISION_VARIANT:
         return {}
     return revisions.readiness_probes(templates.read(context.rest, context.applications[0]))

@@ -41,8 +41,6 @@ APPLY_PATCH_CONTENT_TYPE = "application/apply-patch+yaml"
 
 
 def surplus_pod_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for the state of the surplus pod."""
-
     def poll() -> Mapping[str, Any]:
         pods = context.rest.items(resource_path("pods", context.app_namespace), Pod, timeout_s=POLL_TIMEOUT_S)
         surplus = next((pod for pod in pods if CREATOR_ANNOTATION in pod.annotations), None)
@@ -52,7 +50,6 @@ def surplus_pod_poller(context: ExperimentContext) -> Poller:
 
 
 def adoption_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the steps in which the ReplicaSet adopts and deletes the surplus pod. Only the deletion is required."""
     adopted = observation.first_time(POD_OBSERVATION_KEY, lambda state: state == POD_ADOPTED)
     deleted = observation.first_time(POD_OBSERVATION_KEY, lambda state: state == POD_TERMINATING)
     return [
@@ -62,7 +59,6 @@ def adoption_steps(observation: Observation) -> list[RecoveryStep]:
 
 
 def check_others_untouched(observation: Observation) -> list[Check]:
-    """Check that every pod of the application that was Ready at the injection stayed Ready."""
     changes = observation.changes_to(f"pods/{observation.context.app_name}")
     ready_before = {pod.uid for pod in changes[0].old or () if pod.ready} if changes else set()
     lost = {uid for change in changes for uid in ready_before - {pod.uid for pod in change.new or () if pod.ready}}
@@ -74,7 +70,6 @@ def check_others_untouched(observation: Observation) -> list[Check]:
 
 
 def check_apply_is_idempotent(context: ExperimentContext, victim: Victim) -> list[Check]:
-    """Check that applying the application's Deployment again would not change it."""
     return [check_reapply(context.rest, context.app_namespace, context.app_name)]
 
 
@@ -100,11 +95,7 @@ class SurplusPod(Fault):
     checks = (During(check_others_untouched, pollers=(PODS,)), AfterRollback(check_apply_is_idempotent))
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return the extra pod, which does not exist yet, with the ReplicaSet that is to adopt it as its `owner`.
-
-        Raises `NoVictimError` if that pod could become a second writer of a volume, or unless all Ready pods belong to
-        one ReplicaSet.
-        """
+        """Return the extra pod, which does not exist yet, with the ReplicaSet that is to adopt it as its `owner`."""
         pods = context.app_pods()
         if overlap.after_any_deletion(pods, pods):
             raise NoVictimError(
@@ -151,9 +142,6 @@ def check_reapply(rest: Rest, namespace: str, deployment: str) -> Check:
     """Check in a server-side dry run that applying a Deployment again changes neither its spec nor its generation.
 
     The manifest is the last applied configuration, or the current spec if there is none.
-
-    Raises:
-        RestError: A request to the API server failed.
     """
     path = resource_path("apps/v1/deployments", namespace, deployment)
     current: dict[str, Any] = rest.get(path, dict)
@@ -171,7 +159,6 @@ def check_reapply(rest: Rest, namespace: str, deployment: str) -> Check:
 
 
 def _manifest(deployment: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a Deployment's last applied configuration, or else a manifest with its current spec."""
     metadata = deployment["metadata"]
     if last_applied := (metadata.get("annotations") or {}).get(LAST_APPLIED):
         return dict(msgspec.json.decode(last_applied))
@@ -189,11 +176,6 @@ def _adoption_state(pod: Pod | None) -> str:
 
 @rollback_action("delete-surplus-pod")
 def remove_surplus(cluster: Cluster, namespace: str, pod: str) -> None:
-    """Delete the surplus pod without a grace period and remove its finalizer, if it exists.
-
-    Raises:
-        ClusterError: The pod could not be deleted, or its finalizer could not be removed.
-    """
     rest = Rest.for_cluster(cluster)
     path = resource_path("pods", namespace, pod)
     rest.delete(path, body={"gracePeriodSeconds": 0})

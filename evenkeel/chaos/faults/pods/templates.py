@@ -21,7 +21,6 @@ Change = Callable[[Template], Template]
 
 
 def read(rest: Rest, app: Application) -> Template:
-    """Return a workload's pod template with all its fields. Raises `RestError`."""
     return dict(rest.get(api_path(app), dict)["spec"]["template"])
 
 

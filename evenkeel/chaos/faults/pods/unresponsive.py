@@ -21,7 +21,6 @@ from evenkeel.kube.objects.pod import Pod
 
 
 def current_pod(context: ExperimentContext, victim: Victim) -> Pod:
-    """Return the victim as it is now. Raises `ClusterError` if it was deleted or replaced."""
     pod = context.pod(victim.namespace, victim.name)
     if pod is None or pod.metadata.uid != victim.uid:
         raise ClusterError(f"{victim} was deleted after it was chosen; run the experiment again")
@@ -36,7 +35,6 @@ def running_containers(pod: Pod) -> dict[str, str]:
 
 
 def was_noticed(observation: Observation) -> bool:
-    """Return whether the pod has become unready, or was restarted or deleted."""
     return replacements.POD_NOT_READY_EVENT in replacements.event_times(observation)
 
 

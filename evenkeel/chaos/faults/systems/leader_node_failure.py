@@ -20,7 +20,6 @@ from evenkeel.chaos.safety.preflight import Refusal, require_surviving_nodes
 
 
 def require_remaining_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    """Return a refusal if too few nodes would remain without the victim's node."""
     return require_surviving_nodes(context.cluster_state(), victim.nodes)
 
 
@@ -35,11 +34,7 @@ def leader_node_changed(victim: Victim, before: Evidence, after: Evidence) -> bo
 
 
 def check_members_rejoin(context: ExperimentContext, victim: Victim, limit_s: float) -> list[Check]:
-    """Check that all members are Ready within the policy's limit `return`, counted from when the cluster is healthy.
-
-    Raises:
-        RestError: The pods could not be listed.
-    """
+    """Check that all members are Ready within the policy's limit `return`, counted from when the cluster is healthy."""
     system = stateful.victim_system(context)
     for _ in attempts(limit_s, every_s=0.5):
         pods = system.pods()

@@ -1,7 +1,6 @@
 """The shared parts of faults that hit a leader-based stateful system, such as a database or a message broker.
 
-The experiment's variant names the system. It is either built in, which means that Evenkeel can deploy it and knows its
-clients, or it is a labelled system: the user's own database, whose leader is recognized by a pod label.
+The variant names the system: a built-in one, whose clients Evenkeel knows, or the user's own labelled one.
 """
 
 from __future__ import annotations
@@ -66,11 +65,7 @@ class VictimSystem:
 
 
 def victim_system(context: ExperimentContext) -> VictimSystem:
-    """Return the system in the application's namespace that the experiment's variant names.
-
-    Raises:
-        NoLeaderError: The variant is a labelled system, and none was found.
-    """
+    """Return the system that the variant names. Raises `NoLeaderError` if that is a labelled one and none is found."""
     if context.variant == labelled_system.VARIANT:
         own = _labelled(context)
         pods = partial(own.members, context.rest)
@@ -81,20 +76,17 @@ def victim_system(context: ExperimentContext) -> VictimSystem:
 
 
 def _labelled(context: ExperimentContext) -> LabelledSystem:
-    """Return the user's own database, which is found by its labels once and then cached in the context."""
     if context.labelled_system is None:
         context.labelled_system = labelled_system.find(context.rest, context.app_namespace, context.leader_selector)
     return context.labelled_system
 
 
 def _provided(context: ExperimentContext) -> tuple[LeaderBasedSystem, SystemAccess]:
-    """Return the built-in system that the experiment's variant names, and the means to access it."""
     access = SystemAccess(cluster=context.cluster, rest=context.rest, namespace=context.app_namespace)
     return leader_based_systems()[context.variant], access
 
 
 def why_not_applicable(context: ExperimentContext) -> str:
-    """Return a reason if the variant system is not deployed, and otherwise an empty string."""
     try:
         system = victim_system(context)
     except NoLeaderError as error:
@@ -108,11 +100,6 @@ def why_not_applicable(context: ExperimentContext) -> str:
 
 
 def select_leader(context: ExperimentContext, variant: str) -> Victim:
-    """Return the pod of the variant system's leader.
-
-    Raises:
-        NoVictimError: The leader is not a Ready pod.
-    """
     system = victim_system(context)
     leader = system.leader()
     members = system.pods()
@@ -152,11 +139,7 @@ def require_majority(context: ExperimentContext, victim: Victim) -> list[Refusal
 
 
 def check_one_labelled_leader(context: ExperimentContext, victim: Victim, limit_s: float) -> list[Check]:
-    """Check that a labelled system has all its members and exactly one leader again, within the limit `return`.
-
-    Raises:
-        RestError: The pods could not be listed.
-    """
+    """Check that a labelled system has all its members and exactly one leader again, within the limit `return`."""
     if victim.variant != labelled_system.VARIANT:
         return []
     system = _labelled(context)
@@ -173,18 +156,16 @@ def check_one_labelled_leader(context: ExperimentContext, victim: Victim, limit_
 
 
 def leader_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for the name of the variant system's leader."""
     system = victim_system(context)
     return Poller(LEADER_POLLER_NAME, lambda: {f"leader/{context.variant}": system.leader()}, 0.5)
 
 
 def member_poller(context: ExperimentContext) -> Poller:
-    """Return a poller for the variant system's pods."""
     return pod_poller(context, context.app_namespace, victim_system(context).member_selector)
 
 
 def client_probes(context: ExperimentContext) -> list[Probe]:
-    """Return a probe of the variant system's client Service; none if it has no probe or no reachable NodePort."""
+    """Return a probe of the system's client Service; none if it has no probe or no reachable NodePort."""
     if context.variant == labelled_system.VARIANT:
         return []
     system, access = _provided(context)
@@ -196,7 +177,7 @@ def client_probes(context: ExperimentContext) -> list[Probe]:
 
 
 def write_check_url(context: ExperimentContext) -> str:
-    """Return the URL for test writes to the variant system; empty without a NodePort or a client library."""
+    """Return the URL for test writes to the system; empty without a NodePort or a client library."""
     if context.variant == labelled_system.VARIANT:
         return ""
     system, access = _provided(context)
@@ -222,7 +203,6 @@ def leader_evidence(context: ExperimentContext) -> Evidence:
 
 
 def takeover_steps(observation: Observation) -> list[RecoveryStep]:
-    """Return the required step in which the system has a leader again."""
     change = new_leader(observation)
     system = observation.victim.variant
     if system == labelled_system.VARIANT:
@@ -251,7 +231,6 @@ def new_leader(observation: Observation) -> Change | None:
     )
     if takeover is not None or (history and history[-1].new != victim.name):
         return takeover
-    # No other member has taken over, and the leader still has the victim's name. Look for the recreated pod.
     for change in observation.changes_to(f"pods/{member_selector(observation)}"):
         if any(pod.ready and pod.name == victim.name and pod.uid != victim.uid for pod in change.new or ()):
             at = max(change.at, history[-1].at) if history else change.at  # it may be Ready before it leads
@@ -260,12 +239,10 @@ def new_leader(observation: Observation) -> Change | None:
 
 
 def member_selector(observation: Observation) -> str:
-    """Return the label selector of the variant system's pods."""
     if observation.victim.variant == labelled_system.VARIANT:
         return _labelled(observation.context).member_selector
     return f"{LABEL}={observation.victim.variant}"
 
 
 def member_replacement_steps(observation: Observation, *, required: bool = True) -> list[RecoveryStep]:
-    """Return the steps in which the system's failed pods are recreated."""
     return replacements.replacement_steps(observation, member_selector(observation), required=required)

@@ -57,10 +57,6 @@ class DrainNode(Fault):
     )
 
     def select(self, context: ExperimentContext, variant: str) -> Victim:
-        """Return the named node, or else a worker whose pods can all be evicted at once, preferably the busiest.
-
-        If there is no such worker, return the busiest worker, which the safeguards then refuse.
-        """
         if context.on is not None:
             return shipped.tagged(node_failures.chosen_node(context))
         busiest = node_failures.busiest_worker(context)

@@ -29,7 +29,6 @@ _ACTIONS = {
 
 
 def why_not_scalable(context: ExperimentContext) -> str:
-    """Return why the application can't be scaled down and back without harm, or an empty string."""
     app = context.applications[0]
     if app.kind not in _ACTIONS:
         return f"Chaos Toolkit scales only Deployments and StatefulSets, and {app} is neither"
@@ -96,7 +95,6 @@ class ScaleDown(Fault):
         }
 
     def verify(self, victim: Victim, before: Evidence, after: Evidence) -> bool:
-        """Return whether the workload has fewer replicas and pods, and the removed pod has finished terminating."""
         has_ended = set(after["terminating"]) <= set(before["terminating"])
         return has_ended and all(after[key] < before[key] for key in ("replicas", "pods"))
 

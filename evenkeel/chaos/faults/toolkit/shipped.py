@@ -41,13 +41,9 @@ def tagged(victim: Victim) -> Victim:
 def start(
     fault: Fault, context: ExperimentContext, victim: Victim, action: Action | None = None, **variables: object
 ) -> None:
-    """Run the hypothesis and the method of the fault's file. `action` takes the place of the file's own.
+    """Run the hypothesis and the method of the fault's file. Raises `ClusterError` if either fails.
 
-    `variables` are added to the file's configuration. The hypothesis is left out if the application is of an unknown
-    kind, or if another fault has hit it.
-
-    Raises:
-        ClusterError: The hypothesis does not hold, or the action has failed.
+    `action` takes the place of the file's own, and `variables` are added to the file's configuration.
     """
     document = experiment_file.document(fault)
     del document["controls"]  # only `chaos run` needs the control; here Evenkeel already guards the run
@@ -83,10 +79,7 @@ def _has_its_replicas(context: ExperimentContext) -> bool:
 
 
 def _has_steady_state(context: ExperimentContext) -> bool:
-    """Return whether the file's steady-state hypothesis applies to the application.
-
-    The application must be a workload of a known kind, which has a selector, and no other fault may have hit it.
-    """
+    """The hypothesis needs a workload of a known kind, which has a selector, and which no other fault has hit."""
     if not context.applications:
         return False
     app = context.applications[0]
@@ -94,7 +87,6 @@ def _has_steady_state(context: ExperimentContext) -> bool:
 
 
 def application_variables(namespace: str, workload: Workload) -> dict[str, object]:
-    """Return the variables of a shipped file's hypothesis."""
     selector = format_selector(workload.spec.selector or LabelSelector())
     return {"app_namespace": namespace, "app_selector": selector, "app_replicas": desired_replicas(workload)}
 
