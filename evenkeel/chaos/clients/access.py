@@ -22,7 +22,6 @@ API_ACCESS_LOST_TIMEOUT_S = 10.0  # a fault that nobody can observe is rolled ba
 
 
 def endpoint(context: ExperimentContext) -> Endpoint:
-    """Return the API endpoint for the prober, with the latest credentials."""
     latest = context.rest.client.endpoint()
     return msgspec.structs.replace(latest, tls=msgspec.structs.replace(latest.tls, curve=context.cluster.tls_curve))
 
@@ -44,7 +43,6 @@ def refresh_credentials(context: ExperimentContext, prober: Prober) -> None:
 
 
 def is_lost(context: ExperimentContext) -> bool:
-    """Return whether Evenkeel has no access to the API now, and has had none for over `API_ACCESS_LOST_TIMEOUT_S`."""
     lapses = context.rest.client.login.lapses
     return bool(lapses) and lapses[-1].end == math.inf and clock.now() - lapses[-1].start > API_ACCESS_LOST_TIMEOUT_S
 

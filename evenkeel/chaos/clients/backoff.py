@@ -1,4 +1,4 @@
-"""The pause of a client after status 429. prober.c has the same rule."""
+"""The pause of a client after status 429, by the same rule as in prober.c."""
 
 from __future__ import annotations
 
@@ -11,14 +11,13 @@ MAX_RETRY_AFTER_S = 3600.0
 
 
 class Backoff:
-    """A pause that doubles with each refusal, until there has been none for `CALM_S`. Times are monotonic."""
+    """A pause that doubles with each refusal, until there has been none for `CALM_S`."""
 
     def __init__(self) -> None:
         self._pause_s = 0.0
         self._until = -inf
 
     def is_paused(self, now: float) -> bool:
-        """Return whether nothing may be sent."""
         return now < self._until
 
     def refused(self, now: float, retry_after_s: float = 0.0) -> None:

@@ -5,8 +5,6 @@ Each figure is a pure function of the client's call history. If the history can'
 
 A fault is *lifted* when its rollback begins, if it keeps disrupting until then, as a freeze does. A call is *released*
 if it hung until that moment and then succeeded. Such a success is due to the rollback, and not to the application.
-
-A *span* is the part of the history that a figure covers. `NEVER` is infinity, and is the time of what did not happen.
 """
 
 from __future__ import annotations
@@ -37,15 +35,11 @@ MORE_CALLS_HINT = "make more calls a second, or let the block last longer"
 
 
 class NotMeasuredError(Exception):
-    """The history does not show a figure. The message says why, and what to do."""
+    """The history does not show a figure."""
 
 
 class Span(Struct, frozen=True):
-    """The part of a client's history that a figure is computed from, in seconds on the monotonic clock.
-
-    `in_effect` is the period in which the fault was certainly in place. `succeeded` counts only the successes that lie
-    wholly within it.
-    """
+    """The part of a client's history that a figure covers. In `in_effect`, the fault was certainly in place."""
 
     history: CallHistory
     start: float
@@ -127,7 +121,6 @@ def success_rate(span: Span) -> float:
 
 
 def _rate(weighted: Sequence[tuple[Call, int]], released: Collection[Call]) -> float:
-    """Return the number of successes that were not released, divided by the total weight of the calls."""
     return sum(call.ok and call not in released for call, _ in weighted) / sum(weight for _, weight in weighted)
 
 
@@ -223,7 +216,6 @@ def _released_calls(span: Span) -> set[Call]:
 
 
 def _require_own_recovery(span: Span, hint: str = RECOVERY_HINT) -> None:
-    """Raise `NotMeasuredError` if calls were still failing or hanging when a fault's rollback began."""
     for lifted in (fault.lifted for fault in _lifted_faults(span)):
         for name, calls in by_name(span.history.between(span.start, span.end)).items():
             is_waiting = bool(_waiting([call for call in span.history.calls if call.name == name], lifted))
@@ -234,10 +226,7 @@ def _require_own_recovery(span: Span, hint: str = RECOVERY_HINT) -> None:
 
 
 def _waiting(calls: Sequence[Call], at: float) -> list[Call]:
-    """Return the calls that were in flight at the time `at` and took unusually long.
-
-    A call took unusually long if it was much slower than the median, or than every call that had ended by `at`.
-    """
+    """Return the calls that were in flight at the time `at` and took unusually long."""
     usual_s = median(call.duration_s for call in calls)
     slowest_s = max((call.duration_s for call in calls if call.end <= at), default=NEVER)
     in_flight = (call for call in calls if call.start < at < call.end)
@@ -251,11 +240,7 @@ def _is_late(duration_s: float, usual_s: float) -> bool:
 
 
 def _until_recovery(calls: Sequence[Call], later: Sequence[Call]) -> Sequence[Call]:
-    """Return the `later` calls up to the end of an outage that is still open at the end of `calls`.
-
-    The outage ends with `SUCCESS_THRESHOLD` successes in a row, or with the last call if that succeeded. Raises
-    `NotMeasuredError` if the last call failed.
-    """
+    """Return the `later` calls up to the end of an outage that is still open at the end of `calls`."""
     recent = list(calls[-SUCCESS_THRESHOLD:])
     for count, call in enumerate(later):
         if not any(recent_call.error for recent_call in recent):
@@ -270,7 +255,6 @@ def _until_recovery(calls: Sequence[Call], later: Sequence[Call]) -> Sequence[Ca
 
 
 def _calls(span: Span) -> list[Call]:
-    """Return the calls in the span. Raises `NotMeasuredError` if there are none, or if their record is incomplete."""
     history = span.history
     if history.problem:
         raise NotMeasuredError(history.problem)
@@ -289,11 +273,7 @@ def _calls(span: Span) -> list[Call]:
 
 
 def _representative_calls(span: Span) -> list[Call]:
-    """Return the calls in the span, after checking that the client did not miss a fault.
-
-    Raises `NotMeasuredError` if no call failed during a fault, but the client paused between two calls for more than
-    half of that fault.
-    """
+    """Return the calls in the span, unless the client paused for so long that it may have missed a fault."""
     calls = _calls(span)
     for fault in span.faults:
         # Check two periods: from the injection until the rollback had finished, and until the cluster was healthy.
@@ -309,16 +289,15 @@ def _representative_calls(span: Span) -> list[Call]:
 
 
 def _longest_pause_s(calls: Sequence[Call], start: float, end: float) -> float:
-    """Return the longest time between `start` and `end` in which no call was in flight, in seconds."""
     idle_since = accumulate((call.end for call in calls), max, initial=start)
     return max(until - since for since, until in zip(idle_since, [*(call.start for call in calls), end], strict=True))
 
 
 def _weighted_calls(span: Span) -> list[tuple[Call, int]]:
-    """Return each call in the span with its weight, which is the number of calls that it stands for.
+    """Return each call with the number of calls that it stands for.
 
     A client makes no calls while it waits for a response. A failed or late call therefore stands for all the calls that
-    the client would have made in that time at its normal interval. Any other call has the weight 1.
+    the client would have made in that time at its normal interval.
     """
     calls = _representative_calls(span)
     usual_s = {name: median(call.duration_s for call in named) for name, named in by_name(span.history.calls).items()}
@@ -341,13 +320,11 @@ def _weighted_calls(span: Span) -> list[tuple[Call, int]]:
 
 
 def _require_path(history: CallHistory, start: float, end: float) -> None:
-    """Raise `NotMeasuredError` if a slow or broken relay affected calls between `start` and `end`."""
     if periods := history.unmeasured_between(start, end):
         raise NotMeasuredError(f"{path_gaps.describe(periods)}; repeat the test, or measure it with chaos.probe")
 
 
 def _require_no_stall(history: CallHistory, start: float, end: float) -> None:
-    """Raise `NotMeasuredError` if the client itself was stalled for a significant time in that period."""
     for began, ended in history.stalls:
         if min(ended, end) - max(began, start) > min(JITTER_S, (end - start) / 2):
             raise NotMeasuredError(

@@ -65,11 +65,6 @@ def pod_spec(
 
 
 def create_pod(rest: Rest, pod: str, role: str, spec: Mapping[str, Any], node: str = "") -> None:
-    """Create a pod that is never restarted, on `node` if one is given.
-
-    Raises:
-        RestError: The API server rejected the pod.
-    """
     rest.post(
         PODS_PATH,
         {
@@ -99,11 +94,6 @@ def render_manifest(manifest: Path, **values: Any) -> list[dict[str, Any]]:
 
 
 def create_object(rest: Rest, manifest: Mapping[str, Any]) -> None:
-    """Create an object in Evenkeel's namespace.
-
-    Raises:
-        RestError: The API server rejected the object.
-    """
     version = manifest["apiVersion"]
     plural = f"{manifest['kind'].lower()}s"
     rest.post(f"/{'apis' if '/' in version else 'api'}/{version}/namespaces/{NAMESPACE}/{plural}", manifest)
@@ -123,11 +113,6 @@ def pod_state(pod: Pod | None) -> str:
 
 
 def ready_endpoints(rest: Rest, service: str) -> frozenset[str]:
-    """Return the names of the pods that are ready endpoints of a Service in Evenkeel's namespace.
-
-    Raises:
-        RestError: The EndpointSlices could not be listed.
-    """
     # This is a consistent read. The caches of two API servers can differ, and the list would seem to flap.
     query = {"labelSelector": f"{SERVICE_NAME_LABEL}={service}"}
     slices = rest.items(resource_path(ENDPOINT_SLICES, NAMESPACE), EndpointSlice, query, timeout_s=POLL_TIMEOUT_S)
@@ -146,11 +131,9 @@ def role_poller(context: ExperimentContext, role: str) -> Poller:
 
 
 def role_poller_name(role: str) -> str:
-    """Return the name of the poller that `role_poller` creates."""
     return f"own-{role}"
 
 
 @rollback_action("delete-helper-pod")
 def delete_pod(cluster: Cluster, pod: str) -> None:
-    """Delete a helper pod without a grace period, if it exists."""
     Rest.for_cluster(cluster).delete(f"{PODS_PATH}/{quote_name(pod)}", body={"gracePeriodSeconds": 0})

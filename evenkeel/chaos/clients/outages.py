@@ -8,11 +8,11 @@ Calls only sample an outage, so it has two bounds. It lasted at least as long as
 as none succeeded. A client that waits for each response makes no calls while one hangs, so its waiting counts as
 failing. A prober keeps to its schedule, so its bounds are within one interval of the truth.
 
-A *hole* is a gap in the measurement: probes were due, but none was conclusive. They were not sent or not recorded, a
+A *hole* is a gap in the measurement: requests were due, but none was conclusive. They were not sent or not recorded, a
 cache responded, a rate limit refused them, the prober was stalled while it waited for the response, or the reference
-probe, which no fault affects, failed too. The probe may have been down during a hole, so the hole and the failed
-probes next to it widen the error bar, and the longest outage has a lower and an upper bound. Gaps up to
-`MAX_IGNORED_GAP_S` are ignored: the probe is assumed to have been as it was on both sides.
+probe, which no fault affects, failed too. The service may have been down during a hole, so the hole and the failures
+next to it widen the error bar. Gaps up to `MAX_IGNORED_GAP_S` are ignored: the service is assumed to have been as it
+was on both sides.
 """
 
 from __future__ import annotations
@@ -43,26 +43,19 @@ REFERENCE_FAILED = "the reference target failed too"
 
 
 class Interval(msgspec.Struct, frozen=True):
-    """A period of time, in seconds on the monotonic clock."""
-
     start: float
     end: float
 
     @property
     def length(self) -> float:
-        """Return the interval's length in seconds."""
         return self.end - self.start
 
 
 class MeasurementGap(Interval, frozen=True):
-    """A gap in the measurement, in which the probe's state is unknown."""
-
     reason: str  # "no probe was sent", to be followed by "for 6.0 s"
 
 
 class Window(Interval, frozen=True, kw_only=True):
-    """One continuous outage of a probe. Durations are in seconds."""
-
     duration: float  # the length minus the holes in it
     error_bar: float  # the true duration is within ± this
     at_least: float  # the lower bound of the duration
@@ -82,8 +75,6 @@ NO_PARTIAL_OUTAGE = PartialOutage(0.0, 0.0, 0.0)
 
 
 class Outage(msgspec.Struct, frozen=True, kw_only=True):
-    """The outage windows and measurement gaps of one probe over a period. Durations are in seconds."""
-
     requests: int  # conclusive probes
     failed: int
     windows: list[Window]
@@ -95,7 +86,6 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def longest(self) -> float:
-        """Return the duration of the longest outage window, in seconds."""
         return max((window.duration for window in self.windows), default=0.0)
 
     @property
@@ -106,12 +96,10 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def at_least(self) -> float:
-        """Return the lower bound of the longest outage, in seconds."""
         return max((window.at_least for window in self.windows), default=0.0)
 
     @property
     def error_bar(self) -> float:
-        """Return the uncertainty of `longest`: the true value is within ± this many seconds."""
         return max(self.longest - self.at_least, self.at_most - self.longest, 0.0)
 
     @property
@@ -124,12 +112,7 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
         return self.proven_s > limit_s if limit_s else self.failed > 0
 
     def partial(self, min_bursts: int = MIN_BURSTS) -> PartialOutage:
-        """Return the longest partial outage, or `NO_PARTIAL_OUTAGE` if none is longer than the longest window.
-
-        A partial outage is a series of two or more windows that follow each other closely (see `is_relapse`). With at
-        least `min_bursts` runs of failures, `MIN_FAILED_FRACTION` of its calls must have failed. With fewer runs,
-        `MAJORITY_FAILED_FRACTION` of them must have failed.
-        """
+        """Return the longest partial outage, or `NO_PARTIAL_OUTAGE` if none is longer than the longest window."""
         longest = NO_PARTIAL_OUTAGE
         if not self.has_partial:
             return longest
@@ -155,7 +138,6 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True):
         return longest if longest.length > self.longest else NO_PARTIAL_OUTAGE
 
     def as_request_result(self, name: str, kind: str, timestamp: Callable[[float], str]) -> model.RequestResult:
-        """Return the figures as an entry of run.json that has no verdict yet."""
         partial = self.partial()
         return model.RequestResult(
             name=name,
@@ -193,7 +175,6 @@ def is_relapse(seconds: float, calls: float) -> bool:
 
 
 def merge_intervals(intervals: Iterable[Interval]) -> list[Interval]:
-    """Return the intervals sorted by start, with overlapping ones merged."""
     result: list[Interval] = []
     for interval in sorted(intervals, key=lambda period: period.start):
         if result and interval.start <= result[-1].end:
@@ -204,10 +185,7 @@ def merge_intervals(intervals: Iterable[Interval]) -> list[Interval]:
 
 
 def find_stalls(samples_by_probe: Iterable[Sequence[Sample]]) -> list[Interval]:
-    """Return the intervals in which the prober was not running: from when a late probe was due until it was sent.
-
-    `samples_by_probe` has one sequence of samples for each probe.
-    """
+    """Return the intervals in which the prober was not running: from when a late probe was due until it was sent."""
     return merge_intervals(
         Interval(sample.scheduled, sample.start)
         for samples in samples_by_probe
@@ -217,15 +195,14 @@ def find_stalls(samples_by_probe: Iterable[Sequence[Sample]]) -> list[Interval]:
 
 
 def overlap(intervals: Iterable[Interval], start: float, end: float) -> float:
-    """Return the seconds between `start` and `end` that the non-overlapping intervals cover."""
     return sum(max(0.0, min(interval.end, end) - max(interval.start, start)) for interval in intervals)
 
 
 def possible_outages(samples: Sequence[Sample], windows: Iterable[Window]) -> list[Interval]:
-    """Return, for each window, the widest interval in which the probe may have been down.
+    """Return, for each window, the widest interval in which the service may have been down.
 
-    It runs from when the last successful probe before the window was sent until the first one after it finished. A
-    success only shows that the probe was healthy at some moment during the probe.
+    It runs from when the last success before the window was sent until the first one after it finished, because a
+    success only shows that the service was healthy at some moment during the request.
     """
     successes = [sample for sample in samples if sample.ok]
     due = [sample.scheduled for sample in successes]
@@ -245,11 +222,10 @@ def possible_outages(samples: Sequence[Sample], windows: Iterable[Window]) -> li
 def inconclusive_reason(
     sample: Call, prober_stalls: Sequence[Interval] = (), reference: Sequence[Interval] = ()
 ) -> str:
-    """Return why a probe is inconclusive, or an empty string if it is conclusive.
+    """Return why a sample is inconclusive, or an empty string.
 
     `prober_stalls` are the intervals in which the prober was not running, and `reference` those in which the reference
-    probe may have been down. A timeout is inconclusive if the prober was stalled for more than half of it. A success
-    is always conclusive.
+    probe may have failed.
     """
     if sample.ok or not isinstance(sample, Sample):
         return ""
@@ -274,7 +250,7 @@ class _UnhealthyPeriod:
 
     def __init__(self, last_healthy: float) -> None:
         self.last_healthy = last_healthy
-        self.failed: list[list[Call]] = [[]]  # the probe may have been healthy between two of these lists
+        self.failed: list[list[Call]] = [[]]  # the service may have been healthy between two of these lists
         self.positions: list[float] = []  # of the failed calls
         self.bursts = 0
         self.successes: list[Call] = []  # since the last failure or hole
@@ -282,12 +258,9 @@ class _UnhealthyPeriod:
         self.end = self.at_most = 0.0
 
     def add_failure(self, call: Call, position: float, success_threshold: int) -> None:
-        """Add a failed call. `position` is its number among all calls that were due.
-
-        A failure after a success, or the first one, begins a new *burst* of consecutive failures.
-        """
+        """`position` is the call's number among all calls that were due."""
         if self.successes and self.positions and round(position - self.positions[-1]) > success_threshold:
-            self.failed.append([])  # probes are missing, so the probe may have recovered since the last failure
+            self.failed.append([])  # samples are missing, so the service may have recovered since the last failure
         self.bursts += bool(self.successes) or not self.positions
         self.failed[-1].append(call)
         self.positions.append(position)
@@ -305,10 +278,8 @@ class _UnhealthyPeriod:
         return self
 
     def window(self) -> Window:
-        """Return the outage window of a period that has failures.
-
-        Its `duration` leaves out the holes. Its lower bound `at_least` comes from a single run of failures, because the
-        probe may have recovered unseen between two runs.
+        """The lower bound comes from a single run of failures, because the service may have recovered unseen between
+        two runs.
         """
         runs = [run for run in self.failed if run]
         start = runs[0][0].due
@@ -344,11 +315,8 @@ def compute_outage(
 ) -> Outage:
     """Compute the outage from the calls of one client, in the order in which they were due.
 
-    A failed call or a hole opens an unhealthy period, and `success_threshold` successes in a row close it. Each period
-    with a failure becomes an outage window.
-
     `interval` is the seconds between calls. Without one there are no holes, and any time without a success may hide an
-    outage. The probe was healthy at `since` and should have been called until `until`; they default to one interval
+    outage. The service was healthy at `since` and should have been called until `until`; they default to one interval
     before the first call and after the last. `prober_stalls` and `reference` are as in `inconclusive_reason`.
     """
     if since is None:
@@ -400,7 +368,6 @@ def compute_outage(
 
 
 def _longest_gap_s(calls: Iterable[Call], start: float, end: float) -> float:
-    """Return the longest time without a success, from `start` until `end` or the last success after it."""
     successes = sorted(call.end for call in calls if call.ok)
     return max(later - earlier for earlier, later in pairwise([start, *successes, end]))
 

@@ -32,7 +32,6 @@ class ExecStream:
         self._channel = b""  # the channel byte of a message that has only partly arrived
 
     def write(self, data: bytes | bytearray) -> None:
-        """Send bytes to the command, unless the stream has ended."""
         self._send(events.BytesMessage(STDIN + data))
 
     async def read(self) -> bytes:

@@ -1,9 +1,6 @@
 """The forwarder process, which listens on one loopback port for each Service and passes connections to the relay.
 
 Each line of its standard input is a new `Config`. The process exits when its standard input is closed.
-
-The *relay* is a program in a pod, which connects to the Services. One `pods/exec` stream, wrapped in a `Link`, carries
-all connections to it.
 """
 
 from __future__ import annotations
@@ -40,15 +37,12 @@ class _Stream(NamedTuple):
 
 
 class Forwarder:
-    """Keeps a port open for each Service, and a working link to the relay."""
-
     def __init__(self) -> None:
         self._config = Config()
         self._servers: dict[str, asyncio.Server] = {}
         self._stream: _Stream | None = None
 
     async def run(self) -> None:
-        """Follow the parent's configuration until it exits."""
         lines = asyncio.StreamReader(MAX_CONFIG_BYTES)
         await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(lines), sys.stdin)
         async with asyncio.TaskGroup() as tasks:
@@ -58,7 +52,6 @@ class Forwarder:
             linking.cancel()
 
     async def _apply(self, config: Config) -> None:
-        """Open a port for each new Service, and report all ports to the parent."""
         self._config = config
         for service in config.services - self._servers.keys():
             self._servers[service] = await asyncio.get_running_loop().create_server(
@@ -73,7 +66,6 @@ class Forwarder:
         return Connection(lambda: self._stream.link if self._stream else None, self._config.routes.get(service))
 
     async def _keep_link(self) -> None:
-        """Send a ping every `HEARTBEAT_S` seconds, and try to open a new stream whenever one is needed."""
         tried = -math.inf
         async with asyncio.TaskGroup() as attempts:
             while True:
@@ -86,7 +78,6 @@ class Forwarder:
                 await asyncio.sleep(HEARTBEAT_S)
 
     def _needs_stream(self, url: str) -> bool:
-        """Return whether `url` is the configured exec URL, and there is no responsive stream to it."""
         if not url or url != self._config.exec_url:
             return False
         stream = self._stream
@@ -128,7 +119,6 @@ class Forwarder:
 
 
 def main() -> None:
-    """Run the forwarder, after raising the limit of open files so that it can hold `MAX_CONNECTIONS` sockets."""
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     for files in (2 * MAX_CONNECTIONS, most_files):  # macOS refuses its own hard limit
         with suppress(ValueError, OSError):

@@ -1,10 +1,6 @@
 """Carries many local connections over one stream to a relay, each with its own flow control.
 
-The *relay* is a program in a pod, which connects to the Services, and the *path* is the way from this process to it.
-Failures of the path are reported to the parent process, so that they are not blamed on the application.
-
-Each side may send `WINDOW` bytes for a connection. It then needs *credit*, which the other side gives once it has
-delivered those bytes.
+Each side may send `WINDOW` bytes for a connection.
 """
 
 from __future__ import annotations
@@ -38,14 +34,12 @@ _RESET_ON_CLOSE = struct.pack("ii", 1, 0)
 
 
 def report(event: messages.Event) -> None:
-    """Send an event to the parent process. Standard output is a file, so writing never waits for the parent."""
+    """Standard output is a file, so writing never waits for the parent."""
     sys.stdout.buffer.write(msgspec.json.encode(event) + b"\n")
     sys.stdout.buffer.flush()
 
 
 class Link:
-    """A stream to a relay, and the connections that it carries."""
-
     def __init__(self, stream: ExecStream) -> None:
         self.connections: dict[int, Connection] = {}
         self.heard_at = -math.inf
@@ -58,7 +52,6 @@ class Link:
         self._counted_at = clock.now()
 
     def open(self, connection: Connection, host: str, port: int) -> int:
-        """Have the relay connect to a server, and return the number of that connection."""
         self.connections[number := next(self._numbers)] = connection
         self.send(Frame.OPEN, number, f"{host}\0{port}\0".encode())
         return number
@@ -80,7 +73,6 @@ class Link:
         self._output.clear()
 
     def tick(self) -> None:
-        """Report any use of the path, send a ping, and reset the half-closed connections whose deadline has passed."""
         now = clock.now()
         # The path is in use if a client has sent something since the last tick. It also is while a ping is unanswered,
         # because any open connection may then be waiting for a response.
@@ -126,17 +118,12 @@ class Link:
             report(messages.Heartbeat(sent, now))
 
     def cut(self) -> None:
-        """End all connections, because the stream has ended."""
         for connection in list(self.connections.values()):
             connection.cut()
 
 
 class Connection(asyncio.Protocol):
-    """A client's connection to the loopback address of a Service.
-
-    `route` is the Service's host and port in the cluster, or None if the Service does not exist. `deadline` is the
-    monotonic time after which `Link.tick` resets the connection.
-    """
+    """A client's connection to the loopback address of a Service. `route` is None if the Service does not exist."""
 
     def __init__(self, current_link: Callable[[], Link | None], route: tuple[str, int] | None) -> None:
         self.deadline = math.inf
@@ -150,7 +137,6 @@ class Connection(asyncio.Protocol):
         self._has_client_ended = self._has_server_ended = False
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """Have the relay connect to the Service. Fail the connection if there is no usable link or no such Service."""
         self._transport = cast(asyncio.Transport, transport)
         link = self._current_link()
         if link is None or len(link.connections) >= MAX_CONNECTIONS:
@@ -161,7 +147,6 @@ class Connection(asyncio.Protocol):
             self._link, self._number = link, link.open(self, *self._route)
 
     def data_received(self, data: bytes) -> None:
-        """Send the client's data to the relay, and stop reading once the connection's credit is used up."""
         if self._link is None:
             if self._is_cut:  # otherwise the server has refused the connection, and a reset is already scheduled
                 self.reset()
@@ -174,7 +159,6 @@ class Connection(asyncio.Protocol):
             self._transport.pause_reading()
 
     def eof_received(self) -> bool:
-        """Tell the relay that the client has finished sending, and set a deadline for the server to finish too."""
         now = clock.now()
         self._has_client_ended = True
         self._left_at_once = now - self._accepted < AT_ONCE_S
@@ -193,7 +177,6 @@ class Connection(asyncio.Protocol):
         self._give_credit()
 
     def connection_lost(self, error: Exception | None) -> None:
-        """Report any failure that the parent needs to know of, and have the relay close its half."""
         if self._is_cut:
             report(messages.Cut(clock.now()))
         # Connecting to loopback always succeeds, so a client that left at once never learned whether the Service was
@@ -205,7 +188,6 @@ class Connection(asyncio.Protocol):
             self._detach()
 
     def frame_received(self, kind: int, size: int, payload: bytes) -> None:
-        """Handle a frame that the relay has sent for this connection."""
         if self._transport.is_closing():
             return
         match kind:
@@ -232,7 +214,6 @@ class Connection(asyncio.Protocol):
                 self.cut()
 
     def reset(self) -> None:
-        """End the connection with a TCP reset."""
         if not self._transport.is_closing():
             self._transport.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _RESET_ON_CLOSE)
             self._transport.close()
@@ -254,7 +235,6 @@ class Connection(asyncio.Protocol):
             self._transport.resume_reading()
 
     def _give_credit(self) -> None:
-        """Allow the relay to send more, once a quarter of the window is delivered and the client keeps up."""
         if self._link is not None and self._delivered >= WINDOW / 4 and not self._is_client_behind:
             self._link.send(Frame.CREDIT, self._number, size=self._delivered)
             self._delivered = 0

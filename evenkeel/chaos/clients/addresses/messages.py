@@ -54,7 +54,7 @@ class Connected(Struct, tag=True, array_like=True):
 
 
 class Heartbeat(Struct, tag=True, array_like=True):
-    """A ping has returned from the relay. Times are seconds on the monotonic clock."""
+    """A ping has returned from the relay."""
 
     sent: float
     returned: float

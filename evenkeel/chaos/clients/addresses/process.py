@@ -40,9 +40,7 @@ class AddressError(ClusterError):
 class PathLog:
     """Tracks from the forwarder's events when the path was slow or broken.
 
-    The *path* leads from the forwarder to the relay pod. Each ping that returns (a heartbeat) *confirms* that it works.
-    A *delay* is a period in which that confirmation was overdue, and it is *felt* if a client used the path meanwhile.
-    Times are seconds on the monotonic clock.
+    A delay is a period in which a heartbeat was overdue, and it is *felt* if a client used the path meanwhile.
     """
 
     def __init__(self) -> None:
@@ -58,7 +56,6 @@ class PathLog:
         self._unseen_failures: list[Period] = []
 
     def add(self, event: messages.Event) -> None:
-        """Add the next event."""
         match event:
             case messages.Configured():
                 self.configured = event
@@ -128,7 +125,6 @@ class ForwarderProcess:
         return self.log().configured.ports[service]
 
     def disconnect(self) -> None:
-        """End all connections and the stream to the relay, and stop expecting heartbeats."""
         with suppress(AddressError):
             self.configure(routes={}, exec_url="", api=None)
         with self._reading:
@@ -164,7 +160,6 @@ class ForwarderProcess:
         return self._process
 
     def stop(self) -> None:
-        """End the process, and forget its addresses."""
         with self._reading:
             if self._process is not None:
                 self._process.kill()
@@ -173,7 +168,6 @@ class ForwarderProcess:
             self._process, self._config, self._log = None, Config(), PathLog()
 
     def log(self) -> PathLog:
-        """Return the log with all events so far."""
         with self._reading:
             if self._process is not None:
                 for line in self._events.new_lines():

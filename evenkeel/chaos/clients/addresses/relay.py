@@ -42,8 +42,6 @@ RECONNECT_S = 2.0  # for clients to replace their connections
 
 
 class Relay:
-    """The relay pod, and a thread that replaces a lost pod, tracks changes of the Services and renews credentials."""
-
     def __init__(self, cluster: Cluster) -> None:
         self._context = ExperimentContext(cluster, Rest.for_cluster(cluster), [])
         self._routes: dict[str, tuple[str, int] | None] = {}  # None: the Service was deleted
@@ -67,7 +65,6 @@ class Relay:
                 self._start(service)
 
     def _start(self, service: str) -> None:
-        """Take the run's Lease, start the relay pod near `service`, connect to it, and start the background thread."""
         context = self._context
         progress.report(f"starting a relay to {service}")
         context.applications = _nearby_application(context.rest, service)
@@ -96,7 +93,6 @@ class Relay:
                 clock.sleep(RECONNECT_S)
 
     def close(self) -> None:
-        """End all connections, and remove the pod."""
         self._closed.set()
         with self._lock:
             self._removal.close()
@@ -130,7 +126,7 @@ class Relay:
         return pod
 
     def _use(self, pod: ProbePod) -> None:
-        """Point the forwarder at `pod`, and wait until it is connected. Raises `AddressError` after a timeout."""
+        """Raises `AddressError` if the forwarder does not connect to `pod` in time."""
         api = access.endpoint(self._context)
         query = {"command": [PROGRAM, "relay"], "container": CONTAINER, "stdin": "true", "stdout": "true"}
         path = resource_path("pods", pod.placement.namespace, pod.pod, "exec")
@@ -170,7 +166,6 @@ class Relay:
         forwarder.configure(routes=existing, api=access.endpoint(self._context))
 
     def _replace_lost_pod(self) -> None:
-        """Start a new relay pod if the current one has been unreachable for `REPLACE_AFTER_S` seconds."""
         if _is_disconnected():
             pod = self._new_pod()
             if _is_disconnected():  # the old pod is kept if it has reconnected, as after an outage of the API
@@ -220,7 +215,7 @@ def connect(cluster: Cluster, service: str) -> tuple[str, int]:
 def connect_policy(settings: Settings) -> None:
     """Export the policy's `addresses` as environment variables, and connect the Services that the policy names.
 
-    These are the Services in `addresses` and in `traffic.service`. The errors are the same as for `connect`.
+    The errors are the same as for `connect`.
     """
     profile = settings.load_profile()
     variables.export(profile.addresses)
@@ -235,6 +230,5 @@ def avoid(cluster: Cluster, nodes: Collection[str]) -> None:
 
 
 def close(cluster: Cluster) -> None:
-    """Remove the relay, if there is one."""
     if relay := _relays.pop(safety_session.cluster_key(cluster), None):
         relay.close()

@@ -18,7 +18,6 @@ from evenkeel.kube.selectors import matches_map
 
 
 def split(reference: str) -> tuple[str, str, str]:
-    """Return the namespace, the name and any port. Raises `AddressError` if the reference is malformed."""
     if not re.fullmatch(addresses.SERVICE, reference):
         raise AddressError(f"{reference!r} names no Service; write NAMESPACE/NAME or NAMESPACE/NAME:PORT")
     service, _, port = reference.partition(":")
@@ -27,12 +26,7 @@ def split(reference: str) -> tuple[str, str, str]:
 
 
 def find(rest: Rest, reference: str) -> tuple[str, int]:
-    """Return the host and the port. The host is the cluster IP if there is one, and otherwise a DNS name.
-
-    Raises:
-        AddressError: There is no such Service or port.
-        RestError: A request failed.
-    """
+    """Return the cluster IP, or else a DNS name, and the port. Raises `AddressError` or `RestError`."""
     namespace, name, wanted = split(reference)
     services = {service.name: service for service in rest.items(resource_path("services", namespace), Service)}
     if (service := services.get(name)) is None:
@@ -49,7 +43,6 @@ def find(rest: Rest, reference: str) -> tuple[str, int]:
 
 
 def select_port(service: Service, wanted: str) -> ServicePort:
-    """Return the TCP port with that name or number, or else the only one. Raises `AddressError`."""
     matching = service.tcp_ports(wanted)
     if len(matching) != 1:
         name = "/".join(service.key)

@@ -14,7 +14,6 @@ from evenkeel.chaos.clients.addresses.process import forwarder
 
 
 def expand(template: str) -> str:
-    """Replace each Service in a value of the policy's `addresses` by its address. Raises `AddressError`."""
     return addresses.fill(template, lambda service: (LOOPBACK, forwarder.port(service)))
 
 

@@ -15,7 +15,6 @@ from evenkeel.chaos.clients.data.system import DataError, System, display_url
 
 @cache
 def systems_by_scheme() -> dict[str, type[System]]:
-    """Return the supported system classes by URL scheme."""
     by_scheme: dict[str, type[System]] = {}
     for module in pkgutil.iter_modules(systems.__path__, f"{systems.__name__}."):
         for system_class in vars(importlib.import_module(module.name)).values():
@@ -29,11 +28,7 @@ def systems_by_scheme() -> dict[str, type[System]]:
 
 
 def find(url: str, run: str = "") -> System:
-    """Return the system for a URL. The arguments are those of `System`.
-
-    Raises:
-        DataError: The scheme is unknown, the client library is missing, or the URL is invalid.
-    """
+    """Raises `DataError` if the scheme is unknown, the client library is missing, or the URL is invalid."""
     scheme = url.partition("://")[0] if "://" in url else ""
     if scheme not in systems_by_scheme():
         hint = did_you_mean(scheme, systems_by_scheme()) or f" (known: {', '.join(sorted(systems_by_scheme()))})"

@@ -103,7 +103,6 @@ class DataStore:
         return self
 
     def _create(self) -> None:
-        """Start the cleaner process, then create the storage and check it with one write."""
         with self._writer.connected() as system:
             self._cleaner = subprocess.Popen(
                 [sys.executable, "-P", "-m", "evenkeel.chaos.clients.data.cleaner"],
@@ -171,10 +170,7 @@ def new_session(store: DataStore) -> Session:
 
 
 def call_within(seconds: float, function: Callable[[], T]) -> T:
-    """Call `function` in another thread, and return its result.
-
-    Raises `DataError` if the function fails or takes longer than `seconds`.
-    """
+    """Call `function` in another thread. Raises `DataError` if it fails or takes longer than `seconds`."""
     with closing(Caller()) as caller:
         attempt = caller.start(function)
         if not attempt.ends_by(clock.now() + seconds):

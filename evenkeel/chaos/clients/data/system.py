@@ -19,7 +19,7 @@ WRITERS = 4
 
 
 class DataError(Exception):
-    """The data check can't be run. The message says why and what to do."""
+    """The data check can't be run."""
 
 
 class RefusedWriteError(free_text.ReportedError):
@@ -54,7 +54,6 @@ class System(ABC):
         self.hosts = hosts.split(",")
 
     def endpoints(self, default_port: int) -> list[tuple[str, int]]:
-        """Return the host name and port of each host in the URL, with `default_port` where it has none."""
         return [(name, int(port or default_port)) for name, _, port in (host.partition(":") for host in self.hosts)]
 
     @abstractmethod
@@ -68,10 +67,7 @@ class System(ABC):
     def write(self, number: int) -> None:
         """Send a write exactly once, and wait for its acknowledgement.
 
-        Any exception other than `RefusedWriteError` means that the write may or may not have been stored.
-
-        Raises:
-            RefusedWriteError: The write was definitely not stored.
+        `RefusedWriteError` means that it was definitely not stored. After any other exception, it may have been.
         """
 
     @abstractmethod
@@ -94,7 +90,6 @@ class System(ABC):
         raise NotImplementedError
 
     def set(self, register: int, value: int) -> None:
-        """Write a register's value. Only needed if `registers` is true."""
         raise NotImplementedError
 
     def compare_and_swap(self, register: int, expected: int | None, value: int) -> bool:
@@ -122,7 +117,6 @@ def display_url(url: str) -> str:
 
 
 def connect_first(endpoints: Sequence[tuple[str, int]], connect: Callable[[str, int], None]) -> None:
-    """Try `connect` on each host and port in turn until it succeeds. If all fail, raise the last error."""
     for endpoint in endpoints[:-1]:
         with suppress(Exception):
             return connect(*endpoint)

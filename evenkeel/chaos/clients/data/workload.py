@@ -85,7 +85,6 @@ class DataWorkload:
         self._store.__exit__(InterruptedError)
 
     def history(self, start: float) -> CallHistory:
-        """Return the writes so far as calls."""
         writers = [schedule.all_calls(start) for schedule in self._schedules[:WRITERS]]
         return CallHistory(
             calls=sorted((call for writer in writers for call in writer.calls), key=lambda call: call.start),
@@ -97,7 +96,6 @@ class DataWorkload:
         )
 
     def writes(self) -> DataWrites:
-        """Return what was written and read back so far."""
         clients = [schedule.all_calls(self._started) for schedule in self._schedules]
         return DataWrites(
             address=self._address,
@@ -111,7 +109,6 @@ class DataWorkload:
         )
 
     def _write(self, session: Session, client: int, index: int) -> None:
-        """Make the write number `index` of writer `client`, and remember its number if the system refused it."""
         number = index * WRITERS + client
         try:
             with session.connected() as system:
@@ -121,11 +118,9 @@ class DataWorkload:
             raise
 
     def _operate(self, session: Session, client: int, index: int) -> None:
-        """Read, write or compare-and-swap the current register at random, and record the operation.
+        """Read, write or compare-and-swap the current register at random.
 
-        A swap expects the value that this client saw last, and becomes a write if there is none. A write or swap
-        without a response stays recorded, because it may have taken effect. A refused operation or a failed read does
-        not.
+        A write or swap without a response stays recorded, because it may have taken effect.
         """
         # This number is unique among all clients. It is both the value to write and the operation's key.
         number = index * REGISTER_CLIENTS + client
@@ -146,11 +141,9 @@ class DataWorkload:
             self._last_seen[client, register] = operation.value
 
     def _current_register(self) -> int:
-        """Return the register in use now. The clients move to a new one every `REGISTER_LIFETIME_S` seconds."""
         return int((clock.now() - self._started) / REGISTER_LIFETIME_S)
 
     def _read_back(self) -> list[int]:
-        """Return the stored numbers, and record a final read of every register."""
         stored = self._store.read_back()
         if self._system.registers:
             session = new_session(self._store)
@@ -161,7 +154,6 @@ class DataWorkload:
 
 
 def _perform(session: Session, operation: RegisterOperation) -> RegisterOperation:
-    """Send an operation, and return it with its result."""
     value, done = operation.value, True
     with session.connected() as system:
         if operation.kind == "read":

@@ -35,11 +35,9 @@ class Burst:
         self._thread.start()
 
     def stop(self) -> None:
-        """Begin no further call."""
         self._stopped.set()
 
     def errors(self) -> list[str]:
-        """Wait for the last call, and return the errors of those that have failed."""
         self._thread.join()
         return self._errors
 

@@ -42,7 +42,6 @@ def is_unfinished(value: object) -> bool:
 
 
 def _failure_in(value: object) -> str:
-    """Return the failure that a returned HTTP response, process, exception or tuple reports, or an empty string."""
     if isinstance(value, BaseException):
         return describe(value)
     if isinstance(value, tuple) and value and value[0] is False:  # the rest may be data, and so is not shown
@@ -91,11 +90,7 @@ _shared_loop = _SharedLoop()
 
 
 class Attempt:
-    """One call of a function.
-
-    `ended` is the monotonic time at which the call ended, and is infinite until then. After that, `error` is the
-    exception that the call raised. If there is none, `value` is its result.
-    """
+    """One call of a function. `ended` is infinite until it ends, and `error` or `value` is set after that."""
 
     def __init__(self, function: Callable[[], object]) -> None:
         self.value: Any = None
@@ -113,17 +108,15 @@ class Attempt:
         return next((item for item in (self.error, *items) if isinstance(item, BaseException)), None)
 
     def returned_failure(self) -> str:
-        """Return the failure that `value` reports, or an empty string."""
         return _failure_in(self.value) or self._processes.failure_in(self.value)
 
     def ends_by(self, deadline: float) -> bool:
-        """Wait until the call ends or the monotonic clock reaches `deadline`. Return whether it ended in time."""
+        """Wait until the call ends or `deadline` passes. Return whether it ended in time."""
         while (left_s := deadline - clock.now()) > 0 and not clock.wait(self._done, min(left_s, SIGNAL_POLL_S)):
             pass
         return self.ended <= deadline
 
     def _run(self) -> None:
-        """Call the function in this thread, wait for any awaitable or future that it returns, and keep the outcome."""
         try:
             self._processes.record()
             self.value = self._function()
@@ -137,7 +130,6 @@ class Attempt:
         self._done.set()
 
     async def _await(self, awaitable: Awaitable[object]) -> None:
-        """Await the function's result, and any awaitable that it yields, unless the call was already abandoned."""
         self._task = asyncio.current_task()
         try:
             if self._abandoned:

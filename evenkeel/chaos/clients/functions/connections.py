@@ -14,7 +14,6 @@ _ports: ContextVar[set[int]] = ContextVar("connected_ports")
 
 
 def record_ports(ports: set[int]) -> None:
-    """From now on, add the port of each connection that this thread or its tasks open to `ports`."""
     _install_hook()
     _ports.set(ports)
 

@@ -16,14 +16,11 @@ _current: ContextVar[StartedProcesses] = ContextVar("started_processes")
 
 
 class StartedProcesses:
-    """The child processes that one call has started."""
-
     def __init__(self) -> None:
         self.used_os_system = False
         self.processes: list[object] = []
 
     def record(self) -> None:
-        """Record the processes that this thread and its tasks start from now on."""
         _install_hook()
         _current.set(self)
 

@@ -1,7 +1,7 @@
-"""Loads and runs journeys. A journey is a user's function or pytest test that Evenkeel calls repeatedly.
+"""Loads and runs journeys.
 
 A journey that is a function may return a *check*: another function, which says later whether the work that the
-application accepted was really done. `settling` evaluates the checks.
+application accepted was really done.
 """
 
 from __future__ import annotations
@@ -45,12 +45,9 @@ class JourneyError(ValueError):
 
 
 class Journey:
-    """Calls a journey `rate` times a second, and keeps the checks that it returns.
+    """Calls `source`, a function or a reference "PATH::NAME", `rate` times a second, and keeps the checks it returns.
 
-    `source` is a function, or a reference of the form "PATH::NAME". Nothing is imported or run before `start`.
-
-    Raises:
-        ValueError: `rate` or `timeout_s` is not a positive, finite number.
+    Nothing is imported or run before `start`.
     """
 
     def __init__(
@@ -73,7 +70,7 @@ class Journey:
         self._checks: list[tuple[float, Check]] = []  # with the end of the call that returned each
 
     def start(self) -> None:
-        """Load the journey, and begin with its first call. Raises `JourneyError`."""
+        """Raises `JourneyError` if the journey can't be loaded."""
         try:
             self._function = self._load() if isinstance(self._source, str) else self._source
         except BaseException:
@@ -92,7 +89,6 @@ class Journey:
         return self._bursts[-1]
 
     def history(self, start: float) -> CallHistory:
-        """Return the calls so far, for a journey whose warm-up ended at `start`."""
         history = self.schedule.history(start)
         return replace(history, problem=(self._pytest.failure() if self._pytest else "") or history.problem)
 
@@ -111,12 +107,10 @@ class Journey:
         return settling.settle(checks, self.schedule.timeout_s, patience_s, oldest, ends)
 
     def accepted(self, since: float = -math.inf) -> list[float]:
-        """Return the sorted end times of the calls that returned a check and ended at or after `since`."""
         with self._lock:
             return sorted(ended for ended, _ in self._checks if since <= ended)
 
     def forget(self, before: float) -> None:
-        """Drop the checks of the calls that ended before that time."""
         with self._lock:
             self._checks = [(ended, check) for ended, check in self._checks if ended >= before]
 
@@ -173,7 +167,6 @@ def check_without_importing(reference: str) -> None:
 
 
 def mentions_any(reference: str, variables: Iterable[str]) -> bool:
-    """Return whether the name of one of these variables occurs in a journey's file, or in a Python file beside it."""
     sources = [
         file.read_text(errors="replace").lower() for file in _file_of(reference).parent.glob("*.py") if file.is_file()
     ]
@@ -215,7 +208,6 @@ def _last_part(reference: str) -> str:
 
 
 def _function_in(path: Path, name: str, reference: str) -> Callable[[], object]:
-    """Import the file at `path` and return its function `name`. Raises `JourneyError` if that is not usable."""
     try:
         function: Callable[[], object] | None = getattr(_imported(path), name, None)
     except KeyboardInterrupt:

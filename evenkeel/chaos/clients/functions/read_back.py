@@ -37,14 +37,9 @@ def first_number() -> int:
 
 
 def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: float) -> dict[str, list[int]]:
-    """Call `read_back`, and return the numbers of the lost writes and of the duplicated writes.
+    """Return the numbers of the lost and of the duplicated `writes`, which are numbered consecutively from `first`.
 
-    `writes` are numbered consecutively from `first`. If a read fails or lacks an acknowledged write, it is retried for
-    `RETRY_S` seconds. Once a read has lacked a write, the loss is reported unless `CONFIRMATIONS` reads in a row are
-    complete.
-
-    Raises:
-        NotMeasuredError: No write was acknowledged, or they can't be read.
+    Raises `NotMeasuredError` if no write was acknowledged, or they can't be read.
     """
     numbers = range(first, first + len(writes))
     acknowledged = [number for number, write in zip(numbers, writes, strict=True) if not write.error]
@@ -80,7 +75,6 @@ def check(writes: Sequence[Call], first: int, read_back: ReadBack, timeout_s: fl
 
 
 def _numbers(rows: Any) -> object:
-    """Return the numbers in what `read_back` has returned, or an awaitable of them."""
     if inspect.isawaitable(rows) or (isinstance(rows, AsyncIterable) and not isinstance(rows, Iterable)):
         return _awaited_numbers(rows)
     if isinstance(rows, str | bytes):

@@ -44,7 +44,6 @@ class Reply(NamedTuple):
 
     @classmethod
     def of(cls, error: BaseException, problem: str = "") -> Reply:
-        """Return the reply for an exception."""
         return cls(problem, free_text.kind_of(error), free_text.with_message(error).partition(": ")[2])
 
 
@@ -91,13 +90,11 @@ class Repeater:
         return True
 
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
-        """Report a file that can't be imported, or that skips itself."""
         if not report.passed:
             self._reply(Reply(f"collecting it has {report.outcome}", text=useful_line(report.longreprtext)))
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> bool | None:
-        """Run nothing unless there is exactly one test, which fails only by raising an exception."""
         if len(session.items) != 1:
             self._reply(Reply(f"it matches {len(session.items)} tests"))
         elif not _raises_its_failures(session.items[0]):
@@ -107,7 +104,6 @@ class Repeater:
         return True
 
     def pytest_runtest_makereport(self, call: pytest.CallInfo[None]) -> None:
-        """Report a fixture that fails, and a marker that skips the test."""
         if call.when == "setup" and call.excinfo is not None:
             error = call.excinfo.value
             if isinstance(error, pytest.FixtureLookupError):
@@ -117,7 +113,6 @@ class Repeater:
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_call(self, item: pytest.Item) -> Generator[None, object, object]:
-        """Run the test once for each request."""
         test = item.runtest  # not the function: the plugins for async tests take part in this call
 
         def repeat() -> None:

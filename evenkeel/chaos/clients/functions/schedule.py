@@ -31,9 +31,6 @@ class Schedule:
 
     `judge` receives each call that ended within `timeout_s`, and returns why it failed, or an empty string. The default
     is `error_of`. With a `backoff`, a call that gets status 429 is no failure, and the next ones are left out.
-
-    Raises:
-        ValueError: `rate` or `timeout_s` is not a positive, finite number.
     """
 
     def __init__(
@@ -68,7 +65,6 @@ class Schedule:
         self._last_tick = self._end = NEVER
 
     def start(self) -> None:
-        """Begin with the first call."""
         self._last_tick = clock.now()
         self._thread.start()
 
@@ -89,17 +85,13 @@ class Schedule:
         return measured(self.all_calls(start))
 
     def all_calls(self, start: float) -> CallHistory:
-        """Return every call so far."""
         with self._lock:
             end = min(self._end, clock.now())
             stalls = [*self._stalls, *self._stall_until(end)]
             return CallHistory(self._calls[:], start, end, self._in_flight, stalls, self._problem)
 
     def _run(self) -> None:
-        """Make the calls on schedule until `finish` or `stop`. If the last one failed, `finish` gets one more.
-
-        The thread wakes at least every `TICK_S` seconds, so that `_tick` can notice when it was stalled.
-        """
+        """The thread wakes at least every `TICK_S` seconds, so that `_tick` can notice when it was stalled."""
         try:
             with closing(self._caller):
                 due = clock.now()
@@ -114,7 +106,6 @@ class Schedule:
             self._problem = f"the client has stopped: {free_text.describe(error)}"
 
     def _call(self) -> None:
-        """Make one call, wait for its result or its timeout, and record it. Return early after `stop`."""
         with self._lock:
             if self._end < NEVER:
                 return
@@ -163,7 +154,6 @@ class Schedule:
         return ""
 
     def _tick(self) -> float:
-        """Record that this thread runs, and return the time."""
         with self._lock:
             now = clock.now()
             self._stalls += self._stall_until(now)
@@ -171,7 +161,6 @@ class Schedule:
         return now
 
     def _stall_until(self, now: float) -> list[tuple[float, float]]:
-        """Return a list with the period since the last tick if it is long enough to be a stall, or else []."""
         return [(self._last_tick, now)] if now - self._last_tick > max(RESOLUTION_S, self.interval_s) else []
 
 

@@ -1,7 +1,6 @@
 """Evaluates the checks that a journey has returned, to find out whether the application lost work that it accepted.
 
-A check is a function that *holds* once the work is done, for example once an order has been shipped. The work may be
-waiting in a queue, so the checks are retried as long as more of them begin to hold.
+The work may be waiting in a queue, so the checks are retried as long as more of them begin to hold.
 """
 
 from __future__ import annotations
@@ -44,7 +43,7 @@ class Settlement(NamedTuple):
     lost: int  # the number of those calls whose check does not hold
     problem: str
     failure: str = ""  # what may be shown of the exception of the first check that does not hold
-    first_lost_at: float | None = None  # when the first of the lost calls had ended, on the monotonic clock
+    first_lost_at: float | None = None  # when the first of the lost calls had ended
 
 
 class _Answer(NamedTuple):
@@ -58,12 +57,10 @@ def settle(
 ) -> Settlement:
     """Retry the checks until all have held, or until none has begun to hold for `patience_s` seconds.
 
-    A check that answered but never held counts as lost work. One that gave no answer, such as after a network error,
-    does not. The retries also end after `MAX_PATIENCES` times the patience.
+    A check that answered but never held counts as lost work. One that gave no answer does not.
 
-    `timeout_s` limits each call of a check. `since` is the earliest time at which a check may have opened a connection,
-    so a failure of the relay after that time may explain the check's error. `ends` has the time at which each check was
-    returned. Both are on the monotonic clock.
+    `since` is the earliest time at which a check may have opened a connection, so a failure of the relay after that
+    time may explain the check's error. `ends` has the time at which each check was returned.
     """
     last_progress_at = clock.now()
     deadline = last_progress_at + (MAX_PATIENCES * patience_s or timeout_s)
@@ -106,9 +103,8 @@ def settle(
 def _confirmed(evaluate: Callable[[], _Answer | str], earlier: _Answer | None) -> _Answer | str:
     """Evaluate a check, and return its answer or the reason why it gave none.
 
-    `earlier` is the check's previous answer, if it has failed before. It must then hold several times in a row, because
-    each call may reach a different replica. More repeats are needed after a *relapse*, in which it held and then
-    failed again.
+    A check that has failed before (`earlier`) must hold several times in a row, because each call may reach a different
+    replica.
     """
     if earlier is None:
         return evaluate()

@@ -40,10 +40,7 @@ EXIT_BAD_CONFIG = 4
 
 
 async def probe(config: Config) -> str:
-    """Probe all probes until stopped, and write every sample to the file.
-
-    Return the reason for ending early, or an empty string after a regular `stop`.
-    """
+    """Send the probes until stopped. Return the reason for ending early, or an empty string after a regular `stop`."""
     loop = asyncio.get_running_loop()
     ended: asyncio.Future[str] = loop.create_future()
 
@@ -66,7 +63,7 @@ async def probe(config: Config) -> str:
         gc.freeze()
         first_due = time.monotonic() + START_DELAY_S
         tasks = [
-            # Spread over the interval, so that probes are not all probed at the same instant.
+            # Spread the probes over the interval, so that they are not all sent at the same instant.
             asyncio.create_task(scheduler.run(first_due + probe.interval_s * number / len(schedulers)))
             for number, (scheduler, probe) in enumerate(zip(schedulers, config.probes, strict=True))
         ]
@@ -109,10 +106,7 @@ def _raise_priority() -> None:
 
 
 def _raise_file_limit() -> None:
-    """Raise the limit of open files, because each pending probe holds a socket.
-
-    At macOS's default of 256, one hanging probe would make all others fail.
-    """
+    """Each pending request holds a socket. At macOS's default limit of 256, one hanging probe would fail all others."""
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     limit = OPEN_FILES_LIMIT if hard == resource.RLIM_INFINITY else min(OPEN_FILES_LIMIT, hard)
     if 0 <= soft < limit:
@@ -121,7 +115,6 @@ def _raise_file_limit() -> None:
 
 
 def main() -> int:
-    """Run the prober and return its exit code."""
     try:
         config = msgspec.json.decode(sys.stdin.buffer.readline(), type=Config)
         for request in config.probes:

@@ -21,10 +21,8 @@ class _Status(msgspec.Struct):
 
 
 def with_endpoint(probe: Probe, endpoint: Endpoint | None) -> Probe:
-    """Return the probe with the endpoint's TLS settings and identity if it is an API probe, else unchanged.
-
-    Raises:
-        ValueError: It is an API probe, but its URL is not below the endpoint's.
+    """Give an API probe the endpoint's TLS settings and identity. Raises `ValueError` if its URL is not below the
+    endpoint's.
     """
     if not probe.api:
         return probe
@@ -40,11 +38,7 @@ def with_endpoint(probe: Probe, endpoint: Endpoint | None) -> Probe:
 async def connect_by_proxy(
     endpoint: Endpoint, probe: Probe, address: transport.Address
 ) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-    """Open a connection through the endpoint's proxy.
-
-    Raises:
-        OSError: The tunnel or the handshake failed; `ProxyError` if that is the proxy's fault.
-    """
+    """Raises `OSError` if the tunnel or the handshake fails, and `ProxyError` if that is the proxy's fault."""
     # The tunnel times out just before the probe would, so that a silent proxy is not mistaken for a silent server.
     stream = await asyncio.wrap_future(_tunnels.submit(endpoint.dial, 0.9 * probe.timeout_s))
     name = (endpoint.tls.server_name or address.host) if address.tls else None

@@ -24,11 +24,7 @@ GOAWAY = 7  # a frame type
 
 
 def start_health_check(probe: Probe, address: Address) -> H2Connection:
-    """Return a new HTTP/2 connection with the health check ready to be sent. The URL's path is the service's name.
-
-    Raises:
-        ValueError: The name is too long, or a header is not allowed in HTTP/2.
-    """
+    """The URL's path is the service's name. Raises `ValueError` if that is too long, or a header is not allowed."""
     service = unquote(address.path[1:]).encode()
     if len(service) > MAX_SERVICE_NAME_BYTES:
         raise ValueError(f"the name of a gRPC service may have at most {MAX_SERVICE_NAME_BYTES} bytes; shorten it")
@@ -76,7 +72,6 @@ class GrpcConnection(Connection):
                         return Response(int(headers[b":status"]), serving=serving)
 
     async def _events(self, connection: H2Connection) -> list[events.Event]:
-        """Send what is pending, and return the events of the next frame."""
         self._writer.write(connection.data_to_send())
         # An HTTP/2 frame has a 9-byte header, which begins with 3 bytes of length and 1 byte of type.
         header = await self._reader.readexactly(9)

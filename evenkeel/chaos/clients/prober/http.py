@@ -15,7 +15,7 @@ from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import Content
 
 USER_AGENT = "evenkeel-prober"
-MAX_HEADER_BYTES = 1 << 16  # bytes
+MAX_HEADER_BYTES = 1 << 16
 CACHE_HIT_HEADER_PATTERN = re.compile(
     rb"\r\n(?:age:[ \t]*0*[1-9]"
     rb"|cache-status:[^\r\n]*;[ \t]*hit(?!=\?0)"
@@ -43,12 +43,10 @@ def content_of(headers: bytes, body: bytes) -> Content:
 
 
 def basic_auth(user: str, password: str) -> str:
-    """Return the Authorization header's value for basic authentication (RFC 7617)."""
     return "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode()
 
 
 def custom_headers(probe: Probe) -> dict[str, str]:
-    """Return the probe's headers, with the user and password of its URL as basic authentication."""
     parts = urlsplit(probe.url)
     if parts.username is None:
         return probe.headers
@@ -56,11 +54,7 @@ def custom_headers(probe: Probe) -> dict[str, str]:
 
 
 def request_head(probe: Probe, address: Address, length: int) -> h11.Request:
-    """Return the head of a request with a body of `length` bytes. The probe's headers replace the default ones.
-
-    Raises:
-        ValueError: The method or a header is not valid HTTP. The message has no header value.
-    """
+    """The probe's headers replace the default ones. Raises `ValueError`, without a header's value, for invalid HTTP."""
     headers = {
         "Host": address.authority,
         "User-Agent": USER_AGENT,
@@ -92,11 +86,7 @@ def _validated_request(
 
 
 def encode(parser: h11.Connection, probe: Probe, address: Address, body: bytes) -> bytes:
-    """Return the bytes of a whole request, and prepare `parser` for its response.
-
-    Raises:
-        ValueError: The method or a header is not valid HTTP.
-    """
+    """Return the bytes of a whole request, and prepare `parser` for its response. Raises `ValueError`."""
     data = parser.send(request_head(probe, address, len(body)))
     if body:
         data += parser.send(h11.Data(body))

@@ -28,14 +28,7 @@ class ProberError(Exception):
 
 
 class Prober:
-    """A context manager that runs `python -m evenkeel.chaos.clients.prober` as a child process.
-
-        with Prober(config) as prober:
-            ...
-        samples = prober.recording().samples
-
-    The child watches the pipe from this process, so it exits even if this process is killed.
-    """
+    """A context manager that runs the prober as a child process, which exits even if this process is killed."""
 
     def __init__(self, config: Config) -> None:
         self._config = config
@@ -49,12 +42,10 @@ class Prober:
 
     @property
     def pid(self) -> int | None:
-        """Return the process ID, or None before the start."""
         return None if self._process is None else self._process.pid
 
     @property
     def alive(self) -> bool:
-        """Return whether the process is running."""
         return self._process is not None and self._process.poll() is None
 
     @property
@@ -70,11 +61,7 @@ class Prober:
         return (self._read_stderr() or f"exit code {code}").splitlines()[-1]
 
     def start(self) -> None:
-        """Start the process, and wait until its first probe is scheduled.
-
-        Raises:
-            ProberError: The process exited, or did not start within `START_TIMEOUT_S`.
-        """
+        """Start the process, and wait until its first request is scheduled. Raises `ProberError`."""
         self.path.parent.mkdir(mode=private_files.DIRECTORY_MODE, parents=True, exist_ok=True)
         self._process = subprocess.Popen(
             [sys.executable, "-m", "evenkeel.chaos.clients.prober"],
@@ -129,12 +116,7 @@ class Prober:
             self._process.communicate()
 
     def recording(self) -> ProbeRecording:
-        """Read the samples recorded so far. While the prober runs, they are up to 0.1 s behind.
-
-        Raises:
-            SamplesError: The file was modified, or was not written by this prober.
-            OSError: The file can't be read.
-        """
+        """Read the samples so far, which are up to 0.1 s behind. Raises `SamplesError` or `OSError`."""
         recording = read(self.path)
         if recording.began != self._began:
             raise SamplesError(

@@ -1,7 +1,7 @@
-"""Sends probes on a fixed schedule, without waiting for earlier responses (an open loop).
+"""Sends requests on a fixed schedule, without waiting for earlier responses (an open loop).
 
-A hanging probe therefore accumulates pending probes (timeout / interval of them) instead of blocking the prober, and
-the measured outage does not depend on how long the first request waited.
+Requests to a service that hangs therefore accumulate (timeout / interval of them) instead of blocking the prober, and
+the measured outage does not depend on how long the first one waited.
 """
 
 from __future__ import annotations
@@ -27,11 +27,7 @@ CONNECTION_TYPES: dict[str, type[transport.Connection]] = {
 
 
 def prepare(probe: Probe) -> None:
-    """Check that the probe's request can be sent, and load its certificates before any probe is timed.
-
-    Raises:
-        ValueError: The URL, the method, a header or a TLS file can't be used. The message has no credentials.
-    """
+    """Load the certificates before any request is timed. Raises `ValueError`, without credentials, for a bad probe."""
     address = transport.parse_address(probe.url)
     http.request_head(probe, address, 0)
     if address.protocol == "grpc":
@@ -47,8 +43,6 @@ def prepare(probe: Probe) -> None:
 
 
 class ProbeScheduler:
-    """A scheduler that sends one probe's probes and records their outcomes."""
-
     def __init__(self, probe: Probe, record: Callable[[Sample], None]) -> None:
         self._request = probe
         self._record = record
@@ -60,7 +54,6 @@ class ProbeScheduler:
         self._backoff = Backoff()
 
     def set_endpoint(self, endpoint: Endpoint | None) -> None:
-        """Send further probes with the endpoint's credentials, if the probe is on the API server."""
         if not self._request.api:
             return
         tls = self._request.tls
@@ -70,11 +63,7 @@ class ProbeScheduler:
             self._idle.pop().drop()
 
     async def run(self, first_due: float) -> None:
-        """Send probes until cancelled. The first is due at `first_due` on the monotonic clock.
-
-        A probe that is late by more than one interval is not sent, and is recorded as skipped. None is sent in the
-        pause after status 429.
-        """
+        """Send requests until cancelled. One that is late by more than an interval is only recorded as skipped."""
         for seq in itertools.count():
             due = first_due + seq * self._request.interval_s
             now = time.monotonic()
@@ -92,7 +81,6 @@ class ProbeScheduler:
             probe.add_done_callback(self._in_flight.discard)
 
     async def stop(self) -> None:
-        """Wait up to the probe's timeout for pending probes, then cancel the rest."""
         # The second round waits for the cancelled probes to record their samples.
         for timeout_s in (self._request.timeout_s + 0.1, 1.0):
             if self._in_flight:
@@ -101,7 +89,6 @@ class ProbeScheduler:
                     probe.cancel()
 
     async def _probe(self, seq: int, due: float) -> None:
-        """Send one probe, and record its outcome. Keep its connection for reuse if the probe allows that."""
         started = time.monotonic()
         connection = None
         status, content = 0, Content.TEXT
@@ -126,7 +113,6 @@ class ProbeScheduler:
                 connection.drop()
 
     async def _connection(self) -> transport.Connection:
-        """Return an idle connection that is still usable, or else open a new one."""
         while self._idle:
             connection = self._idle.pop(0)
             if connection.usable:

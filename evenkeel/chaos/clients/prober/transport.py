@@ -50,11 +50,7 @@ class Address(msgspec.Struct, frozen=True):
 
 
 def parse_address(url: str) -> Address:
-    """Split an http, https, grpc, grpcs or tcp URL.
-
-    Raises:
-        ValueError: The scheme is unknown, or the host or a required port is missing. The message has no credentials.
-    """
+    """Raises `ValueError`, without credentials in its message, for an unknown scheme or a missing host or port."""
     try:
         parts = urlsplit(url)
         host = (parts.hostname or "").encode("idna").decode()
@@ -74,10 +70,8 @@ def parse_address(url: str) -> Address:
 
 @cache
 def tls_context(tls: Tls, protocol: str) -> ssl.SSLContext:
-    """Return the client context for these settings. It is cached because loading a trust store is slow.
-
-    Raises:
-        OSError: A certificate or key file can't be used.
+    """The context is cached because loading a trust store is slow. Raises `OSError` for an unusable
+    certificate or key.
     """
     context = tls.context()
     if protocol == "grpc":
@@ -86,11 +80,6 @@ def tls_context(tls: Tls, protocol: str) -> ssl.SSLContext:
 
 
 async def connect(probe: Probe, address: Address) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-    """Open a connection with the probe's own TLS settings.
-
-    Raises:
-        OSError: Name resolution, the connection or the handshake failed.
-    """
     if not address.tls:
         return await asyncio.open_connection(address.host, address.port)
     context = tls_context(probe.tls, address.protocol)
@@ -120,22 +109,13 @@ class Connection(ABC):
 
     @property
     def usable(self) -> bool:
-        """Return whether the connection can carry another request."""
         return self._reusable and not self._reader.at_eof() and not self._writer.is_closing()
 
     def drop(self) -> None:
-        """Close the connection without waiting for anything to be sent."""
         self._writer.transport.abort()
 
     async def request(self, probe: Probe, address: Address, body: bytes) -> Response:
-        """Send the probe's request with this body, and read the whole response.
-
-        Raises:
-            EOFError: The peer closed the connection before the response was complete.
-            ProtocolError: The response is malformed.
-            TooLargeError: The response is larger than `MAX_RESPONSE`.
-            OSError: The connection failed.
-        """
+        """Raises `EOFError` for an incomplete response, and `ProtocolError`, `TooLargeError` or `OSError`."""
         self._reusable = False
         self._received = 0
         return await self._exchange(probe, address, body)
@@ -182,5 +162,4 @@ _OUTCOMES: dict[type[Exception], ProbeOutcome] = {
 
 
 def classify_error(error: Exception) -> ProbeOutcome:
-    """Return the kind of failure that an exception of a probe stands for."""
     return next((outcome for kind, outcome in _OUTCOMES.items() if isinstance(error, kind)), ProbeOutcome.OTHER)

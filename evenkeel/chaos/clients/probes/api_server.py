@@ -9,9 +9,6 @@ from evenkeel.chaos.history.probe import Probe
 
 
 def api_probe(context: ExperimentContext, path: str, **fields: Any) -> Probe:
-    """Return a prober probe for `path` on the API server; `fields` are those of `Probe`.
-
-    No other probe gets the cluster's TLS settings or credentials.
-    """
+    """Return a probe of `path` on the API server. No other probe gets the cluster's TLS settings or credentials."""
     fields.setdefault("interval_s", context.cluster.api_probe_interval_s)
     return Probe(url=f"{context.rest.host}{path}", api=True, **fields)

@@ -20,8 +20,6 @@ READ_TIMEOUT_S = 60.0
 
 
 class StoredWrite(msgspec.Struct, frozen=True):
-    """A write that exists in the cluster: its key (the probe's sequence number) and its resourceVersion."""
-
     key: int
     version: int
 
@@ -37,11 +35,7 @@ class _ConfigMap(msgspec.Struct):
 
 
 def _read(rest: Rest, run: str) -> list[StoredWrite]:
-    """Return all writes of a run, from a quorum read.
-
-    Raises:
-        RestError: A request failed, or the list did not end within `READ_TIMEOUT_S` or `MAX_PAGES`.
-    """
+    """Return all writes of a run, from a quorum read. Raises `RestError`."""
     written: list[StoredWrite] = []
     query: dict[str, str | int] = {"labelSelector": f"{RUN_LABEL}={run}", "limit": PAGE_SIZE}
     deadline = clock.now() + READ_TIMEOUT_S

@@ -65,14 +65,8 @@ def choose(context: ExperimentContext, candidates: Sequence[Candidates], warm_up
 def try_pages(context: ExperimentContext, guesses: Sequence[Probe], warm_up_s: float) -> Choice:
     """Send the guessed GET requests from a probe pod, and choose those that succeed within `warm_up_s` seconds.
 
-    The *trial* of a request is its last `TRIAL_S` seconds of calls, all of which must succeed. It is repeated while the
-    failures may be due to a service that is still warming up.
-
-    A chosen request accepts only the status classes that it got in the trial, so a later redirect in place of a page is
-    a failure. A request to any other port is dropped if the request to the application's main port failed.
-
-    Raises:
-        ClusterError: A request to the API failed, or no probe pod starts.
+    A request must succeed throughout its last `TRIAL_S` seconds. It then accepts only the status classes that it got in
+    that time, so a later redirect in place of a page is a failure. Raises `ClusterError` if no probe pod starts.
     """
     if not guesses:
         return Choice()
@@ -108,11 +102,7 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Probe], warm_up_s: f
 
 
 def first_responses(probes: Probes, warm_up_s: float) -> list[Sent]:
-    """Wait until each request has succeeded or been rejected, and return the calls made to the Services.
-
-    A request is rejected if it failed in a way that waiting won't cure, such as a 4xx status. The wait ends after
-    `warm_up_s` seconds at the latest.
-    """
+    """Wait until each request has succeeded or failed in a way that waiting won't cure, and return the calls."""
     for _ in attempts(warm_up_s, POLL_S):
         sent = [request for request in probes.requests() if request.probe.service]
         failing = [request for request in sent if not any(call.ok for call in request.history.calls)]
@@ -125,7 +115,6 @@ def first_responses(probes: Probes, warm_up_s: float) -> list[Sent]:
 
 
 def _latest(history: CallHistory) -> list[Sample]:
-    """Return the probes that began in the `TRIAL_S` seconds before the oldest probe in flight, or before the end."""
     end = min([history.end, *history.in_flight])
     return [call for call in history.calls if isinstance(call, Sample) and end - TRIAL_S <= call.start < end]
 
@@ -140,5 +129,4 @@ def _may_be_warming_up(call: Sample) -> bool:
 
 
 def at_half_rate(probe: Probe) -> Probe:
-    """Return the request with twice its interval. The interval does not grow beyond `MAX_INTERVAL_S`."""
     return replace(probe, interval_s=max(probe.interval_s, min(2 * probe.interval_s, MAX_INTERVAL_S)))

@@ -19,8 +19,6 @@ _PROBERS_OWN_HEADERS = ("connection", "content-length", "transfer-encoding")
 
 
 class HealthCheck(NamedTuple):
-    """The scheme, path and headers of a probe. For gRPC the path is the name of the service."""
-
     scheme: str
     path: str
     headers: dict[str, str]
@@ -46,7 +44,6 @@ def health_checks_at_port(port: int | str, template: PodTemplate) -> Iterator[He
 
 
 def port_number(port: int | str, template: PodTemplate) -> int:
-    """Return the number of a container port that may be given by name, or 0 if no port has that name."""
     if isinstance(port, int):
         return port
     ports = (container_port for container in template.spec.containers or () for container_port in container.ports or ())
@@ -74,10 +71,6 @@ def classify_probe(request: Probe, template: PodTemplate, *, by_user: bool) -> P
 
 
 def _role(path: str, template: PodTemplate) -> str:
-    """Return "readiness", "liveness", "startup" or "health" if `path` is a health check, or else an empty string.
-
-    Only the end of the path must match, because a gateway may add a prefix.
-    """
     probes = _probes(template, "readiness", "liveness", "startup")
     paths = [(role, probe_path) for role, probe in probes for probe_path in _paths(probe)]
     paths += [("health", probe_path) for probe_path in CONVENTIONAL_PATHS]
@@ -85,7 +78,6 @@ def _role(path: str, template: PodTemplate) -> str:
 
 
 def _paths(probe: ContainerProbe) -> list[str]:
-    """Return the path of an HTTP probe, or those of the URLs in a probe's command, such as one that runs curl."""
     if probe.http_get is not None:
         return [probe.http_get.path]
     return _URL.findall(" ".join(probe.exec.command or ())) if probe.exec else []

@@ -17,7 +17,6 @@ INTERVAL_S = 0.5
 
 
 def with_copies(context: ExperimentContext, probes: Sequence[Probe]) -> list[Probe]:
-    """Return `probes`, plus a long-timeout copy of each distinct request to a caller in `context.edges`."""
     callers = {str(edge.caller) for edge in context.edges}
     distinct: dict[object, Probe] = {}
     for probe in probes:

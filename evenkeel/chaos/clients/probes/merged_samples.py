@@ -50,7 +50,6 @@ class MergedSamples:
             raise ProbeError(f"no probe pod reported in time: {state}. See the events of its namespace")
 
     def pods(self) -> list[ProbePod]:
-        """Return the pods whose samples count."""
         return [pod for pod in self._group.active if not pod.is_starting]
 
     def finish(self, until: float) -> None:

@@ -2,7 +2,7 @@
 
 A probe may fail because of its own pod, for example while the pod's node shuts down. Such failures are left out, and so
 are that pod's successes right after them. That period is then covered by another pod, or becomes a gap in the
-measurement. Times are seconds on this machine's monotonic clock.
+measurement.
 """
 
 from __future__ import annotations
@@ -30,16 +30,15 @@ PERIOD_S = 5.0
 
 
 class Witness:
-    """Decides which samples of one probe pod say something about their probe."""
+    """Decides which samples of one probe pod say something about the service."""
 
     def __init__(self) -> None:
         self._doubts: list[Interval] = []
         self._lags: list[Interval] = []
-        # For each probe that the pod has reached at least once: the time until which its successes are ignored.
+        # For each probe that has succeeded in this pod: the time until which its successes are ignored.
         self._blind_until: dict[str, float] = {}
 
     def doubt(self, start: float, end: float) -> None:
-        """Record that the pod was lost, or its node not Ready, from `start` to `end`."""
         self._doubts = _with(self._doubts, start, end)
 
     def lagged(self, start: float, end: float) -> None:
@@ -47,17 +46,13 @@ class Witness:
         self._lags = _with(self._lags, start, end)
 
     def counts(self, probe: Probe, sample: Sample, *, any_succeeded: bool) -> bool:
-        """Return whether a conclusive sample of this pod is evidence about its probe.
+        """Return whether a conclusive sample of this pod is evidence about the service.
 
-        Call this once for each sample, in order of schedule. `any_succeeded` says whether any pod reached the probe at
-        that time. A failure does not count in these cases:
-
-        - The pod has never reached the probe.
-        - The pod was in doubt at that time (see `doubt`).
-        - The pod's log was lagging at that time (see `lagged`), and another pod reached the probe.
+        Call this once for each sample, in order of schedule. `any_succeeded` says whether the probe succeeded in any
+        pod at that time.
         """
-        # `_blind_until` has an entry for each probe that the pod has reached. After a failure that was ignored, it
-        # also hides the successes that follow, so that the pod does not report only its good samples.
+        # After a failure that was ignored, `_blind_until` also hides the successes that follow, so that the pod does
+        # not report only its good samples.
         if sample.ok:
             return sample.scheduled > self._blind_until.setdefault(probe.name, -inf)
         if probe.name not in self._blind_until:  # a new node may not have the routes of Services yet
@@ -70,15 +65,11 @@ class Witness:
 
 
 def _with(intervals: Sequence[Interval], start: float, end: float) -> list[Interval]:
-    """Return `intervals` merged with the period from `start` to `end`, widened by `MARGIN_S` on both sides."""
     return merge_intervals([*intervals, Interval(start - MARGIN_S, end + MARGIN_S)])
 
 
 class Merger:
-    """Aligns the samples of all pods to one schedule that begins at the time `zero`.
-
-    Each sample moves to the nearest slot of that schedule, which is at most half an interval away.
-    """
+    """Aligns the samples of all pods to one schedule that begins at the time `zero`."""
 
     def __init__(self, probes: Sequence[Probe], zero: float) -> None:
         self._probes = probes
@@ -89,9 +80,7 @@ class Merger:
     def merge(self, recordings: Sequence[tuple[Witness, ProbeRecording]], until: float) -> Iterator[Sample]:
         """Yield at most one sample for each probe and slot, from the previous call's `until` up to this one's.
 
-        Within each `PERIOD_S`, the samples of the pod with the most failures are used, and the other pods fill its
-        gaps. A slot stays empty if no pod has a sample that counts. `recordings` has each pod's samples, together with
-        the `Witness` that decides which of them count.
+        Within each `PERIOD_S`, the pod with the most failures is used, and the other pods fill its gaps.
         """
         stalls = [find_stalls(recording.samples.values()) for _, recording in recordings]
         for index, probe in enumerate(self._probes):
@@ -123,7 +112,6 @@ class Merger:
                     yield self._moved(sample, index, self._zero + slot * probe.interval_s)
 
     def _moved(self, sample: Sample, index: int, due: float) -> Sample:
-        """Return the sample shifted to the time `due`, with the next sequence number of the probe at that index."""
         seq = self._written[index]
         self._written[index] += 1
         return replace(sample, seq=seq, scheduled=round(due, 6), start=round(due + sample.start - sample.scheduled, 6))

@@ -47,9 +47,7 @@ ISTIOD = ConnectionEnd("the mesh's control plane", "istio-system", {"app": "isti
 
 
 class Obstacle(NamedTuple):
-    """A NetworkPolicy that blocks the probe pods' connections to `server`, in the given direction.
-
-    The policy isolates the server (Ingress) or the probe pods (Egress), and no policy has a rule that allows the
+    """A NetworkPolicy that isolates `server` (Ingress) or the probe pods (Egress), while no rule allows the
     connection.
     """
 
@@ -59,16 +57,11 @@ class Obstacle(NamedTuple):
 
 
 def server_of(probe: Probe) -> str:
-    """Return the name that an `Obstacle` has for the probe's server."""
     return DNS.name if probe.protocol == "dns" else probe.service
 
 
 def obstacles(rest: Rest, placement: Placement, probes: Sequence[Probe]) -> list[Obstacle]:
-    """Return the NetworkPolicies that would block a probe pod, if the cluster enforces them.
-
-    The connections that are checked are those to the cluster's DNS, to the probes and, in a mesh, to Istio's control
-    plane. Raises `RestError` if a request fails.
-    """
+    """Return the NetworkPolicies that would block a probe pod, if the cluster enforces them. Raises `RestError`."""
 
     @cache
     def policies(namespace: str) -> list[NetworkPolicy]:
@@ -81,7 +74,6 @@ def obstacles(rest: Rest, placement: Placement, probes: Sequence[Probe]) -> list
         return {NAMESPACE_NAME_LABEL: namespace}
 
     def covers(peer: NetworkPolicyPeer, own: ConnectionEnd, other: ConnectionEnd) -> bool:
-        """Return whether `peer`, in a rule of a policy that selects the pods `own`, matches the pods `other`."""
         if peer.ip_block is not None:
             # The pods' addresses are not known here, so only a block of all addresses counts as a match.
             return peer.ip_block.cidr.endswith("/0") and not peer.ip_block.except_
@@ -91,7 +83,6 @@ def obstacles(rest: Rest, placement: Placement, probes: Sequence[Probe]) -> list
         return in_namespace and matches_or_absent(peer.pod_selector, other.labels)
 
     def blocking(direction: Direction, server: ConnectionEnd) -> list[Obstacle]:
-        """Return one obstacle if policies isolate this direction of the connection to `server`, and none allows it."""
         own, other = (server, probe) if direction == "Ingress" else (probe, server)
         isolating = [
             policy
@@ -133,7 +124,6 @@ def _servers(rest: Rest, reference: str, number: int) -> Iterator[ConnectionEnd]
 
 
 def ingress_rule(namespace: str) -> dict[str, Any]:
-    """Return an entry of a NetworkPolicy's `ingress` that admits only the probe pods of this namespace."""
     namespaces = {"matchLabels": {NAMESPACE_NAME_LABEL: namespace}}
     return {"from": [{"namespaceSelector": namespaces, "podSelector": {"matchLabels": LABELS}}]}
 
@@ -192,7 +182,6 @@ def advice(found: Sequence[Obstacle], namespace: str) -> str:
 
 
 def general_advice(namespace: str) -> str:
-    """Return what to do when a probe never responds, and no NetworkPolicy that can be read explains it."""
     return (
         "If a NetworkPolicy or a network plugin's own policy blocks the probe pods, allow their egress and add this "
         f"ingress rule: {json.dumps(ingress_rule(namespace))}. With strict mTLS, they must run within the mesh: "

@@ -35,7 +35,7 @@ class Placement(msgspec.Struct, frozen=True):
     image: str
     namespace: str = NAMESPACE
     pull_secrets: tuple[str, ...] = ()
-    architecture_guessed: bool = False  # whether the architecture is a guess
+    architecture_guessed: bool = False
     settings: ProbePodSettings = ProbePodSettings()
     in_mesh: bool = False
     is_spared: bool = False  # no plan disrupts its node
@@ -44,24 +44,13 @@ class Placement(msgspec.Struct, frozen=True):
 
     @property
     def labels(self) -> dict[str, str]:
-        """The labels that the pod has in every run."""
         return {**self.settings.labels, **LABELS}
 
 
 def candidates(context: ExperimentContext, avoided: Collection[str], near: str = "") -> list[Placement]:
-    """Return the possible placements of a probe pod, best first, leaving out the `avoided` nodes.
+    """Return the possible placements of a probe pod, best first. All have the same namespace.
 
-    All placements have the same namespace. If the run is confined to a namespace, it is that one. Otherwise it is the
-    policy's `probe_pods.namespace` if set, the application's namespace if the application is in a service mesh, or
-    Evenkeel's own.
-
-    A confined run can't read nodes. It takes the nodes and images of the application's pods, and gets a placement for
-    each supported architecture.
-
-    The node `near` comes first. In a mesh, each placement also gets the labels and annotations that request a proxy.
-
-    Raises:
-        RestError: Nodes or pods can't be listed.
+    The node `near` comes first, and the `avoided` nodes are left out. Raises `RestError`.
     """
     member = mesh_member(context)
     settings = context.cluster.probe_pods
@@ -83,7 +72,6 @@ def candidates(context: ExperimentContext, avoided: Collection[str], near: str =
 
 
 def best(placements: Sequence[Placement], count: int) -> list[Placement]:
-    """Return the first placement on each of the first `count` nodes."""
     nodes = list(dict.fromkeys(placement.name for placement in placements))[:count]
     return [next(placement for placement in placements if placement.name == node) for node in nodes]
 
@@ -95,11 +83,7 @@ def spread(placements: Sequence[Placement], count: int) -> list[Placement]:
 
 
 def mesh_member(context: ExperimentContext) -> dict[str, Any] | None:
-    """Return the manifest of an application pod that is in a service mesh, or None if there is none.
-
-    The probe pods join that pod's mesh. Namespaces in which this account may not create and delete pods are skipped.
-    Raises `RestError` if a request fails.
-    """
+    """Return the manifest of an application pod whose mesh the probe pods can join, or None. Raises `RestError`."""
     rest = context.rest
     for namespace in dict.fromkeys(app.namespace for app in context.applications):
         pods = rest.items(resource_path("pods", namespace), dict)
@@ -128,9 +112,7 @@ def usable(context: ExperimentContext, probes: Sequence[Probe]) -> list[Probe]:
 def _on_application_nodes(context: ExperimentContext, avoided: Collection[str], near: str) -> list[Placement]:
     """Return placements for a run that can't read nodes, derived from the application's Ready pods.
 
-    Each placement has the node and the image of such a pod. Only the first application that has one outside the
-    `avoided` nodes is used, and the node `near` comes first. A node's architecture is unknown, so each node gets one
-    placement for each supported architecture.
+    A node's architecture is unknown, so each node gets one placement for each supported architecture.
     """
     listed = context.rest.items(resource_path("pods", context.cluster.confined_to), dict)  # with all their fields
     manifests = {text(pod, "metadata.name"): pod for pod in listed}
@@ -150,13 +132,11 @@ def _on_application_nodes(context: ExperimentContext, avoided: Collection[str], 
 
 
 def _main_container(pod: dict[str, Any], own: Collection[str]) -> dict[str, Any]:
-    """Return the first container that was not injected. `own` has the names of those in the pod's template."""
     containers = mappings(pod, "spec.containers")
     return min(containers, key=lambda container: (container["name"] in mesh.PROXY_NAMES, container["name"] not in own))
 
 
 def _beside(placement: Placement, pod: dict[str, Any], own: Collection[str] = ()) -> Placement:
-    """Return the placement with the namespace, pull secrets, user, groups and tolerations of an application `pod`."""
     security = mapping(pod, "spec.securityContext") | mapping(_main_container(pod, own), "securityContext")
     ids = {key: security.get(key) for key in ("runAsUser", "runAsGroup", "fsGroup")}
     # Leave out root, and the IDs of mesh proxies, whose traffic would bypass the proxy.
@@ -171,13 +151,7 @@ def _beside(placement: Placement, pod: dict[str, Any], own: Collection[str] = ()
 
 
 def find(rest: Rest, avoided: Collection[str], near: str = "") -> list[Placement]:
-    """Return the possible placements, best first. Nodes in `avoided` are excluded, as the fault affects them.
-
-    The node `near` comes first, workers come before control-plane nodes, and the second choice is in another zone.
-
-    Raises:
-        RestError: The nodes can't be listed.
-    """
+    """Return the possible placements, best first, without the `avoided` nodes. Raises `RestError`."""
     architectures = inside.architectures()
     nodes = [
         node

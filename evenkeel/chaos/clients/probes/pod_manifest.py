@@ -59,12 +59,7 @@ def render(placement: Placement, name: str, labels: Mapping[str, str], **values:
 def admit(rest: Rest, placement: Placement, pod: Manifest) -> tuple[Manifest, Pod]:
     """Return the first variant of the pod that passes a server-side dry run, and the pod as admission changed it.
 
-    The variants are tried in this order: the default user, the application's user and groups, no user, and the
-    application's user with only the application's tolerations. A `run_as_user` in the policy applies to all of them.
-
-    Raises:
-        KeptOutError: No variant passes, or the pod would disturb the application.
-        RestError: A request failed.
+    Raises `KeptOutError` if none passes or the pod would disturb the application, and `RestError`.
     """
     namespace = placement.namespace
     limit_ranges = rest.readable_items(resource_path("limitranges", namespace), LimitRange)
@@ -107,7 +102,6 @@ def admit_files(rest: Rest, namespace: str, kind: str, metadata: Manifest) -> No
 
 
 def _variant(pod: Manifest, identity: Mapping[str, int], bounds: Sequence[Manifest]) -> Manifest:
-    """Return a copy of the pod that runs as `identity`, with resources that fit the LimitRange entries `bounds`."""
     variant = copy.deepcopy(pod)
     [container] = variant["spec"]["containers"]
     variant["spec"]["securityContext"] |= identity
@@ -139,7 +133,6 @@ def resources_within(bounds: Sequence[Manifest]) -> dict[str, dict[str, str]]:
 
 
 def _require_no_service(rest: Rest, namespace: str, probe: Pod) -> None:
-    """Raise `KeptOutError` if a Service selects the probe pod, and so would send real traffic to it."""
     for service in rest.readable_items(resource_path("services", namespace), Service):
         if matches_map(service.spec.selector, probe.labels):
             raise KeptOutError(
@@ -149,7 +142,6 @@ def _require_no_service(rest: Rest, namespace: str, probe: Pod) -> None:
 
 
 def _require_spare_quota(rest: Rest, namespace: str, probe: Pod) -> None:
-    """Raise `KeptOutError` if the probe pod would take the last room for a Deployment's surge or replacement pod."""
     quotas = rest.readable_items(resource_path("resourcequotas", namespace), ResourceQuota)
     pods = rest.items(resource_path("pods", namespace), Pod) if quotas else []
     staying = {

@@ -57,7 +57,7 @@ SIDECAR_TIMEOUT_S = 30.0  # in addition, for a pod with injected containers
 BLOCKED_AFTER_S = 5.0  # a request that a NetworkPolicy forbids counts as blocked after this long without a response
 MAX_LAG_S = 3.0  # a log that is older does not show the current state
 MIN_REPORTED_S = 0.5
-FINAL_LOG_READ_TIMEOUT_S = 20.0  # for a client's node to respond again after the recovery
+FINAL_LOG_READ_TIMEOUT_S = 20.0  # for a pod's node to respond again after the recovery
 LOG_OVERLAP_LINES = 50  # lines that each poll reads again
 WHOLE_LOG_TAIL_LINES = 1_000_000  # more than any log has
 
@@ -92,11 +92,7 @@ class ProbePod:
         self._thread = threading.Thread(target=self._poll_log, name=f"client-{self.node}", daemon=True)
 
     def admitted_pod(self, lasts_s: float) -> dict[str, Any]:
-        """Return a manifest for the pod that the cluster admits in a dry run. Nothing is created.
-
-        Raises `KeptOutError` if the pod, its ConfigMap or its Secret would be rejected, or if a mesh proxy would make
-        one of its probes always succeed. Raises `RestError` if a request fails.
-        """
+        """Return a manifest that the cluster admits in a dry run. Raises `KeptOutError` or `RestError`."""
         source = {"secret": {"secretName": self.pod}} if self._is_confidential else {"configMap": {"name": self.pod}}
         pod = pod_manifest.render(
             self.placement,
@@ -124,7 +120,6 @@ class ProbePod:
         return any(probe.from_profile for probe in self.probes)
 
     def _local_probes(self) -> list[Probe]:
-        """Return the probes, with the address of the pod's own node in the URLs of NodePorts."""
         address = f"[{self.placement.address}]" if ":" in self.placement.address else self.placement.address
         return [
             msgspec.structs.replace(probe, url=probe.url.replace(routes.NODE_PLACEHOLDER, address))
@@ -132,14 +127,8 @@ class ProbePod:
         ]
 
     def create_pod(self, lasts_s: float, *, evictable: bool = False) -> None:
-        """Create the pod, which probes for up to `lasts_s` seconds, and its ConfigMap and Secret.
-
-        An `evictable` pod neither blocks nor delays a drain of its node.
-
-        Raises:
-            ArtifactError: The prober can't be built.
-            KeptOutError: The cluster does not admit the pod.
-            RestError: A request failed.
+        """An `evictable` pod neither blocks nor delays a drain. Raises `ArtifactError`, `KeptOutError` or
+        `RestError`.
         """
         pod = self.admitted_pod(lasts_s)
         binary = inside.binary(self.placement.architecture, progress.report)
@@ -160,17 +149,15 @@ class ProbePod:
         return self._rest.post(path, manifest, timeout_s=admission.TIMEOUT_S)
 
     def read_pod(self) -> Pod | None:
-        """Return the current state of the pod, or None if it is gone. Raises `RestError` if the request fails."""
         pods = self._rest.items(
             resource_path("pods", self.placement.namespace), Pod, {"labelSelector": f"{RUN_ID_LABEL}={self._run}"}
         )
         return next((pod for pod in pods if pod.name == self.pod), None)
 
     def wait_until_running(self) -> str:
-        """Wait until the prober has written to its log and any sidecars are ready.
+        """Return an empty string once the prober logs and any sidecars are ready, or else the pod's state.
 
-        Return an empty string on success, and otherwise a description of the pod's state. Raises `RestError` if a
-        request fails.
+        Raises `RestError`.
         """
         for _ in attempts(self.start_timeout_s, POLL_S):
             pod = self.read_pod()
@@ -189,7 +176,6 @@ class ProbePod:
         return self.describe(pod)
 
     def describe(self, pod: Pod | None) -> str:
-        """Return the state of a pod that does not work, with the reasons that its containers and its log give."""
         details = [self.log_problem]
         if pod is not None:
             details += [
@@ -213,7 +199,6 @@ class ProbePod:
         """
 
         def silent() -> set[str]:
-            """Return the servers of `obstacles` that have sent no response to some request on their main port."""
             samples = self.recording().samples
             # The pod's own proxy responds with 502 to 504 if it can't connect.
             first_proxy_status = HTTPStatus.BAD_GATEWAY if self.placement.in_mesh else math.inf
@@ -228,19 +213,16 @@ class ProbePod:
         return silent()
 
     def delete(self) -> None:
-        """Delete the pod without a grace period, and its ConfigMap and Secret. Raises `RestError`."""
         query = {"fieldSelector": f"metadata.name={self.pod}"}  # the permissions are for collections
         kinds = ["pods", "configmaps", "secrets"] if self._is_confidential else ["pods", "configmaps"]
         for kind in kinds:
             self._rest.delete(resource_path(kind, self.placement.namespace), query, {"gracePeriodSeconds": 0})
 
     def start(self, poll_s: float = POLL_S, timeout_s: float = POLL_TIMEOUT_S) -> None:
-        """Start reading the pod's log in the background, every `poll_s` seconds."""
         self._poll_s, self._timeout_s = poll_s, timeout_s
         self._thread.start()
 
     def stop(self) -> None:
-        """Stop reading the pod's log. The pod keeps running."""
         self._stop.set()
         if self._thread.is_alive():
             self._thread.join(POLL_TIMEOUT_S * 3)
@@ -262,12 +244,7 @@ class ProbePod:
             self.log_problem = str(error)
 
     def read_log(self, lines: int = 0) -> None:
-        """Read the last `lines` lines of the log, or by default those written since the previous read.
-
-        Raises:
-            RestError: The request failed.
-            LogError: The log can't be parsed.
-        """
+        """Read the last `lines` lines, or by default the new ones. Raises `RestError` or `LogError`."""
         requested = clock.now()
         missed = math.ceil((requested - self.last_line_at) / inside.INTERVAL_S) if self._lines else 0
         path = resource_path("pods", self.placement.namespace, self.pod, "log")
@@ -321,7 +298,7 @@ class ProbePod:
         return ProbeRecording(probes=self.probes, samples=by_probe(converted, self.probes))
 
     def forget(self, before: float) -> None:
-        """Free the lines that were written before the local monotonic time `before`, except the newest."""
+        """Free the lines that were written before that local time, except the newest."""
         with self._lock:
             newest = max(self._lines, default=0)
             self._lines = {
@@ -331,7 +308,7 @@ class ProbePod:
             }
 
     def read_back(self, until: float) -> None:
-        """Read the whole log up to the monotonic time `until`. If it stays incomplete, `log_problem` says why."""
+        """Read the whole log up to the time `until`. If it stays incomplete, `log_problem` says why."""
         self.stop()
         ended = ""
         for _ in attempts(FINAL_LOG_READ_TIMEOUT_S, POLL_S):
@@ -353,7 +330,6 @@ class ProbePod:
 
 
 def _prober_end(pod: Pod) -> Terminated | None:
-    """Return how the prober has ended, if it has. A sidecar keeps the pod Running afterwards."""
     statuses = pod.status.container_statuses or ()
     return next((status.state.terminated for status in statuses if status.name == CONTAINER), None)
 
@@ -371,7 +347,6 @@ def _make_evictable(pod: dict[str, Any], config_map: Object) -> None:
 
 
 def removals(cluster: Cluster, run: str, probes: Sequence[Probe], namespace: str) -> Iterator[Rollback]:
-    """Yield the rollbacks that delete the probe pods of `run`, their ConfigMaps, and any Secrets for `probes`."""
     yield rollback(remove, "remove the pods that probe from inside", cluster, {"run": run, "namespace": namespace})
     if any(probe.from_profile for probe in probes):
         yield rollback(remove_requests, "remove the probes' Secrets", cluster, {"run": run, "namespace": namespace})
@@ -379,7 +354,6 @@ def removals(cluster: Cluster, run: str, probes: Sequence[Probe], namespace: str
 
 @rollback_action("delete-probe-pods")
 def remove(cluster: Cluster, run: str, namespace: str = "") -> None:
-    """Delete a run's probe pods without a grace period, and their ConfigMaps. Missing objects are ignored."""
     rest = Rest.for_cluster(cluster)
     query = {"labelSelector": f"{RUN_ID_LABEL}={run}"}
     namespace = namespace or run_namespace.namespace(cluster)
@@ -389,7 +363,6 @@ def remove(cluster: Cluster, run: str, namespace: str = "") -> None:
 
 @rollback_action("delete-probe-secrets")
 def remove_requests(cluster: Cluster, run: str, namespace: str = "") -> None:
-    """Delete the Secrets with the requests of a run's clients, if there are any."""
     Rest.for_cluster(cluster).delete(
         resource_path("secrets", namespace or run_namespace.namespace(cluster)),
         {"labelSelector": f"{RUN_ID_LABEL}={run}"},

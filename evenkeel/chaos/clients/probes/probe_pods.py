@@ -60,10 +60,7 @@ class ProbePods:
     def start(self, candidates: Sequence[Placement], count: int) -> list[ProbePod]:
         """Start pods on the first `candidates` where they work, until `count` are running. Return all running pods.
 
-        There may be fewer than `count`, for example if a quota has no room for more, but there is at least one.
-
-        Raises:
-            RestError: No pod starts. The errors of `create` are raised too.
+        There may be fewer, as when a quota is full. Raises `RestError` if none starts, and the errors of `create`.
         """
         problems: dict[str, str] = {}
         finished_nodes: set[str] = set()  # a pod has started or failed there, so no other architecture is tried
@@ -94,15 +91,10 @@ class ProbePods:
         return self.pods
 
     def create(self, placement: Placement) -> ProbePod:
-        """Create one pod without waiting for it to start.
+        """Create one pod without waiting. If a request fails, it stays in `pods`, because it may have been created
+        anyway.
 
-        If a request fails, the pod stays in `pods`, because it may have been created anyway.
-
-        Raises:
-            KeptOutError: A policy of the cluster keeps it out.
-            RestError: A request failed.
-            ArtifactError: The prober can't be built.
-            JournalError: Its removal can't be recorded.
+        Raises `KeptOutError`, `RestError`, `ArtifactError` or `JournalError`.
         """
         if placement.namespace not in self._namespaces:
             rollbacks = removals(self._context.cluster, self._id, self._probes, placement.namespace)
@@ -121,13 +113,11 @@ class ProbePods:
         return pod
 
     def delete(self, pod: ProbePod) -> None:
-        """Delete one pod. Raises `RestError`."""
         pod.delete()
         self.pods.remove(pod)
 
     @property
     def active(self) -> list[ProbePod]:
-        """The pods that are not retired."""
         return [pod for pod in self.pods if not pod.is_retired]
 
     def retire_unfit(self, nodes: Mapping[str, NodeState], count: int) -> None:

@@ -48,8 +48,6 @@ class PodOptions(NamedTuple):
 
 
 class RequestHistory(Struct, frozen=True):
-    """The calls of one request."""
-
     probe: Probe
     history: CallHistory
     throttled: Sequence[Sample] = ()  # these are not among the calls
@@ -141,11 +139,9 @@ class Probes:
 
     @property
     def pods(self) -> list[ProbePod]:
-        """The pods that have started, and are not retired."""
         return [pod for group in self.groups for pod in group.active]
 
     def needs_restart(self, avoided: Collection[str]) -> bool:
-        """Return whether a pod is old, has stopped reporting, or runs on one of the `avoided` nodes."""
         now = clock.now()
         is_lost = any(pod.node in avoided or pod.last_line_at <= now - MAX_LOG_AGE_S for pod in self.pods)
         return is_lost or now >= self.started + RENEW_AFTER_S
@@ -163,7 +159,6 @@ class Probes:
             pod.forget(before - HANG_S)  # keep a margin, or probes that started earlier would seem to be missing
 
     def requests(self) -> list[RequestHistory]:
-        """Return the calls of each request so far, as one pod or the prober has made them."""
         # Read the time before the samples. Otherwise a log line that arrives in between would move the end past probes
         # whose samples are not in the recording.
         recordings = [(pod.last_line_at, pod.recording()) for pod in self.pods]
@@ -203,9 +198,7 @@ def patient(context: ExperimentContext, probes: Sequence[Probe], avoided: Collec
 def _history(probe: Probe, samples: Sequence[Sample], end: float, start: float) -> CallHistory:
     """Convert the samples of a probe into a call history from `start` to `end`.
 
-    A response that took longer than the probe's own timeout becomes a failure. A probe that was due but has no sample
-    counts as in flight until it would have timed out, and as lost after that. Lost and inconclusive probes become the
-    history's stalls.
+    A request that was due but has no sample counts as in flight until it would have timed out, and then as a stall.
     """
     late = f"no response within {probe.timeout_s:g} s"
     calls = [
@@ -234,7 +227,6 @@ def until_timeout(calls: Sequence[Call], probe: Probe | None) -> list[Call]:
 
 
 def _periods(times: Sequence[float], interval_s: float) -> list[tuple[float, float]]:
-    """Group the sorted times of probes into (start, end) periods of consecutive probes, each one interval long."""
     periods: list[tuple[float, float]] = []
     for at in times:
         start = periods.pop()[0] if periods and at - periods[-1][1] < interval_s / 2 else at

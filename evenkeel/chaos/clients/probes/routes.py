@@ -1,7 +1,6 @@
 """The routes to an application from inside its cluster: cluster IP, headless Service and NodePort, and cluster DNS.
 
-A *probe* is one request that a prober repeats. A *page* is a GET request that Evenkeel guesses, and a *further* port
-is any port of the application but its main one.
+A *page* is a GET request that Evenkeel guesses, and a *further* port is any port of the application but its main one.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ SERVICE = "service"
 HEADLESS = "headless"
 NODE_PORT = "node-port"
 DNS = "dns"
-NODE_PLACEHOLDER = "{node}"  # each client replaces it with the address of its own node
+NODE_PLACEHOLDER = "{node}"  # each probe pod replaces it with the address of its own node
 MANAGEMENT_PORT_WORDS = frozenset({"metrics", "prometheus", "exporter", "health", "healthz", "management", "admin"})
 COMMON_HTTP_PORTS = (3000, 5000, 8000, 8080)  # only to choose the example in a message
 DEFAULT_TARGET = Probe(name=DNS, kind=DNS, url="", interval_s=INTERVAL_S, good_status=(200, 399))  # as for kubelets
@@ -39,27 +38,16 @@ DNS_PROBE = msgspec.structs.replace(
 def default_probes(
     rest: Rest, applications: Sequence[Application], wanted: Sequence[str], text: str = ""
 ) -> list[Probe]:
-    """Return a health check for each application and each route in `wanted` that one of its Services offers.
-
-    A successful response of the first application must contain `text`.
-
-    Raises:
-        RestError: Services or workloads can't be read.
-    """
+    """Return a health check for each application and route. Only the first application's must return `text`."""
     probes = [DNS_PROBE] if DNS in wanted else []
     for app in applications:
         probes += _on_each_route(rest, app, wanted, partial(_health_check, text), expect=text)
-        # Only the first application must return the text.
         text = ""
     return probes
 
 
 def pages(rest: Rest, app: Application, wanted: Sequence[str], path: str = "/") -> list[Probe]:
-    """Return a GET request for each route in `wanted` to the main port, and then one to each further HTTP port.
-
-    Raises:
-        RestError: Services or workloads can't be read.
-    """
+    """Return a GET request for each route in `wanted` to the main port, and then one to each further HTTP port."""
     probes = _on_each_route(rest, app, wanted, partial(_page, path))
     main = [probe for probe in probes if not app.service or probe.service == f"{app.namespace}/{app.service}"]
     if not main:
@@ -68,7 +56,6 @@ def pages(rest: Rest, app: Application, wanted: Sequence[str], path: str = "/") 
 
 
 def _further_pages(rest: Rest, app: Application, wanted: Sequence[str], path: str, main: Probe) -> Iterator[Probe]:
-    """Yield one GET request for each HTTP container port that the request `main` does not already reach."""
     services, template = services_of(rest, app)
     ports = [(service, port) for service in services for port in service.tcp_ports()]
     # Start with the container port behind `main`, whose `example` has the number of its Service port.
@@ -92,11 +79,6 @@ _Request = tuple[ServicePort, health.HealthCheck]
 
 
 def _health_check(text: str, ports: Sequence[ServicePort], template: PodTemplate) -> _Request:
-    """Return the Service's first port and the check to send to it.
-
-    The check is the workload's own health check without TLS, or else a TCP connect. If the response must contain `text`
-    and that check is not HTTP, it is `GET /` instead.
-    """
     checks = health.health_checks_at_port(ports[0].target, template)
     connect = health.HealthCheck("tcp", "", {})
     check = next((check for check in checks if check.scheme != "https"), connect)  # probe pods have no TLS
@@ -106,10 +88,8 @@ def _health_check(text: str, ports: Sequence[ServicePort], template: PodTemplate
 
 
 def _page(path: str, ports: Sequence[ServicePort], template: PodTemplate) -> _Request | None:
-    """Return the first HTTP port among `ports` with a GET request for `path`, or None if there is no such port.
-
-    For the path "/", metrics and management ports are skipped, because their home page says nothing about the
-    application. A port after the first must be declared as HTTP (see `_declared_scheme`).
+    """For the path "/", metrics and management ports are skipped: their home page says nothing about the
+    application.
     """
     eligible = [port for port in ports if path != "/" or MANAGEMENT_PORT_WORDS.isdisjoint(port.name.split("-"))]
     for port in eligible:
@@ -119,13 +99,11 @@ def _page(path: str, ports: Sequence[ServicePort], template: PodTemplate) -> _Re
 
 
 def _declared_scheme(port: ServicePort) -> str:
-    """Return the scheme that a port's `appProtocol`, name or number indicates, or "tcp" if none does."""
     words = (port.app_protocol, *port.name.split("-"), {80: "http", 443: "https"}.get(port.port))
     return next((scheme for word in words for scheme in ("http", "https", "grpc") if word == scheme), "tcp")
 
 
 def _scheme(port: ServicePort, template: PodTemplate) -> str:
-    """Return the scheme of the kubelet's health check on this port, or else the port's declared scheme."""
     return next((check.scheme for check in health.health_checks_at_port(port.target, template)), _declared_scheme(port))
 
 
@@ -158,10 +136,6 @@ def _on_each_route(
     choose: Callable[[Sequence[ServicePort], PodTemplate], _Request | None],
     expect: str = "",
 ) -> list[Probe]:
-    """Return one probe for each `wanted` route, from the first Service of the application that offers it.
-
-    `choose` selects the port and the request for a Service, or returns None to skip that Service.
-    """
     services, template = services_of(rest, app)
     by_route: dict[str, Probe] = {}
     for service in services:
@@ -185,7 +159,6 @@ def services_of(rest: Rest, app: Application) -> tuple[list[Service], PodTemplat
 def _by_route(
     app: Application, service: Service, template: PodTemplate, request: _Request, wanted: Sequence[str]
 ) -> dict[str, Probe]:
-    """Return a probe for `request` on each `wanted` route that the Service offers, by route."""
     port, check = request
     return {
         route: msgspec.structs.replace(
@@ -204,12 +177,10 @@ def _by_route(
 
 
 def selects(service: Service, template: PodTemplate) -> bool:
-    """Return whether the Service sends requests to pods of this template, given that they share a namespace."""
     return matches_map(application.fixed_selector(service), template.metadata.labels or {})
 
 
 def addresses(service: Service, port: ServicePort, namespace: str, template: PodTemplate) -> dict[str, str]:
-    """Return the "host:port" address of the Service for each route that it offers."""
     by_route = {}
     if service.headless:
         by_route[HEADLESS] = f"{service.name}.{namespace}.svc:{health.port_number(port.target, template) or port.port}"

@@ -22,14 +22,11 @@ _WRONG_HOST = {HTTPStatus.BAD_REQUEST, HTTPStatus.MISDIRECTED_REQUEST}
 
 
 class Sent(NamedTuple):
-    """A request, and the calls that were made with it."""
-
     probe: Probe
     calls: Sequence[Call]
 
     @property
     def has_succeeded(self) -> bool:
-        """Whether any call got the expected response."""
         return any(call.ok for call in self.calls)
 
     @property
@@ -55,7 +52,6 @@ class Sent(NamedTuple):
 
     @property
     def is_cached(self) -> bool:
-        """Whether a cache has answered any of the successful calls."""
         return any(sample.content is Content.CACHED for sample in self._successes)
 
     @property
@@ -72,7 +68,6 @@ class Sent(NamedTuple):
 
     @property
     def is_throttled(self) -> bool:
-        """Whether a rate limit has refused any call."""
         return any(isinstance(call, Sample) and call.outcome is ProbeOutcome.THROTTLED for call in self.calls)
 
     @property
@@ -94,8 +89,6 @@ def can_measure(sent: Sequence[Sent], *, accepted: bool) -> bool:
 def judge(name: str, sent: Sequence[Sent], routes: Collection[str] = ROUTES) -> ServiceResult:
     """Return whether the requests have tested the service `name`, only reached it, or not reached it.
 
-    It is tested if it did real work for a request, and reached if it responded in any other way, such as to a health
-    check or with an error. Unless the service was tested, the result suggests a change of the policy where possible.
     `routes` are the ways, such as the cluster IP, by which the policy's `inside` lets probe pods reach a Service.
     """
     if served := dict.fromkeys(request.probe.request for request in sent if request.is_served):
@@ -118,14 +111,12 @@ def judge(name: str, sent: Sequence[Sent], routes: Collection[str] = ROUTES) -> 
 
 
 def describe(sent: Sequence[Sent]) -> str:
-    """Return each request with its most frequent response, such as "GET /: status 400"."""
     return "; ".join(
         dict.fromkeys(f"{request.probe.probe}: {_response(request.calls)}{_doubt(request)}" for request in sent)
     )
 
 
 def _doubt(request: Sent) -> str:
-    """Return the end of a sentence that says why the responses prove nothing, and what to do. It may be empty."""
     if request.may_be_login:
         is_option = request.probe.outside and not request.probe.from_profile
         remedy = "pass --app-expect" if is_option else "give it `expect_text`"
@@ -145,8 +136,6 @@ def _response(calls: Sequence[Call]) -> str:
 
 
 def _suggested_policy(request: Sent) -> dict[str, Any]:
-    """Return a policy fragment with a probe that is more likely to work, judging by the statuses received."""
-    # `example` is the request that was sent, written as an entry of the policy's `probes`.
     probe = dict(request.probe.example)
     statuses = {_status(call) for call in request.calls} - {0}
     if request.probe.protocol == "http" and not statuses:  # no other request from a probe pod would get through

@@ -29,9 +29,7 @@ WITH_COOKIES = " (with cookies)"
 def requests_for(context: ExperimentContext, profile: Profile, warm_up_s: float = WARM_UP_S) -> Choice:
     """Return the policy's requests to the applications, and a default for each application that has none.
 
-    Raises:
-        ProbeError: One of the policy's requests can't be sent as it is defined.
-        ClusterError: A request to the API failed, or no probe pod starts.
+    Raises `ProbeError` or `ClusterError`.
     """
     context = replace(context, internal_routes=allowed_routes(profile))
     defined = user_probes.from_profile(context, profile)
@@ -42,14 +40,9 @@ def requests_for(context: ExperimentContext, profile: Profile, warm_up_s: float 
 
 
 def named_request(context: ExperimentContext, profile: Profile, request: str, warm_up_s: float) -> list[Probe]:
-    """Return the probes for `request`, such as "GET /cart", to the first application.
+    """Return the probes for `request`, such as "GET /cart", to the first application. The policy's come first.
 
-    The policy's probes are searched first. A GET request that the policy does not define is tried from a probe pod for
-    up to `warm_up_s` seconds. Any other request must be the application's health check.
-
-    Raises:
-        ProbeError: There is no such request, or it does not succeed.
-        ClusterError: A request to the API failed, or no probe pod starts.
+    Raises `ProbeError` if there is no such request or it does not succeed, and `ClusterError`.
     """
     context = replace(context, internal_routes=allowed_routes(profile))
     defined = user_probes.from_profile(context, profile)
@@ -80,9 +73,7 @@ def allowed_routes(profile: Profile) -> list[str]:
 
 
 def _on_one_route(context: ExperimentContext, app: Application, path: str = "/") -> Candidates:
-    """Return the default requests on the application's first route, named after its Service and any further port."""
     pages, checks = default_requests.candidates(context, app, path)
-    # The main port comes first, with one request for each route.
     named = [replace(page, name=page.service) for page in pages[:1] if app.service]
     named += [
         replace(page, name=f"{page.service}:{page.further_port}") for page in pages if named and page.further_port
@@ -101,7 +92,6 @@ def _leads_to(probe: Probe, app: Application) -> bool:
 
 
 def is_by_name(probe: Probe) -> bool:
-    """Return whether a request goes to a headless Service, whose addresses the cluster's DNS may cache."""
     return (urlsplit(probe.url).hostname or "").endswith(".svc")
 
 
@@ -122,7 +112,7 @@ def as_real_clients(probes: Sequence[Probe]) -> list[Probe]:
 def _manners(probe: Probe) -> Iterator[Probe]:
     """Yield a real HTTP request for new connections, for kept-alive connections, and for a session with cookies.
 
-    Only probe pods support cookies. Any other kind of request is yielded unchanged.
+    Only probe pods support cookies.
     """
     if probe.protocol != "http" or not probe.is_real:
         yield probe

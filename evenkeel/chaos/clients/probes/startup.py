@@ -1,4 +1,4 @@
-"""Explains why probe pods don't start or don't reach their probes, and what the user can do about it."""
+"""Explains why probe pods don't start or don't reach their Services, and what the user can do about it."""
 
 from __future__ import annotations
 
@@ -31,11 +31,8 @@ def require_mesh_access(context: ExperimentContext, client: ProbePod, problem: s
 
 
 def check_network(context: ExperimentContext, client: ProbePod) -> None:
-    """Warn if NetworkPolicies block some requests of a started pod.
-
-    Raises:
-        KeptOutError: They block the requests to every application.
-        RestError: A request failed.
+    """Warn if NetworkPolicies block some requests, and raise `KeptOutError` if they block those to every
+    application.
     """
     if blocked := client.blocked_servers(client.obstacles()):
         advice = network_advice(context, client.placement, client.probes)
@@ -50,12 +47,7 @@ def _warn_once(message: str) -> None:
 
 
 def dry_run(context: ExperimentContext, profile: Profile) -> str:
-    """Check that a probe pod would be admitted. Return a warning if NetworkPolicies may block it, or an empty string.
-
-    Raises:
-        KeptOutError: It would not be admitted.
-        RestError: A request failed.
-    """
+    """Return a warning if NetworkPolicies may block a probe pod. Raises `KeptOutError` if it would not be admitted."""
     if not context.internal_routes or not (candidates := placements.candidates(context, ())):
         return ""
     # The policy's in-cluster probes reach the pod in a Secret. If there are any, mark the stand-in probe as one of

@@ -1,4 +1,4 @@
-"""Turns the requests that a user defined, in the policy or by --app-url, into probes of the probers."""
+"""Turns the requests that a user defined, in the policy or by --app-url, into probes."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ class ProbeError(ValueError):
 
 
 class ProfileProbes(msgspec.Struct):
-    """The probes for the policy's probes, split by whether they are sent from inside or outside the cluster."""
+    """The policy's probes, split by whether they are sent from inside or outside the cluster."""
 
     inside: list[Probe] = []
     outside: list[Probe] = []
@@ -42,14 +42,9 @@ class ProfileProbes(msgspec.Struct):
 
 
 def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
-    """Return the policy's probes as probes, which are the requests that a prober repeats. Secrets are read here.
+    """Resolve the policy's probes of the Services that select an application under test. Secrets are read here.
 
-    Only the probes of Services that select an application under test are used. A probe with `url` or `service_proxy` is
-    sent from this machine, and any other from probe pods inside the cluster.
-
-    Raises:
-        ProbeError: A Service or port does not exist, or a probe can't be sent as it is defined.
-        RestError: A Service or workload can't be read.
+    Raises `ProbeError` if a Service or port does not exist or a probe can't be sent as it is defined, and `RestError`.
     """
     resolved = ProfileProbes()
     if not profile.probes:
@@ -84,13 +79,7 @@ def from_profile(context: ExperimentContext, profile: Profile) -> ProfileProbes:
 def from_options(context: ExperimentContext, settings: Settings) -> list[Probe]:
     """Return the requests to `--app-url` or, without it, to the reference application of the cluster's provider.
 
-    An HTTP URL gets two probes: one opens a new connection for each request, and one reuses its connection. The list
-    is empty if there is no URL. It is also empty if the fault must hit a named object (`context.on`), and the reference
-    application is not under test.
-
-    Raises:
-        ProbeError: The URL, a header or the CA can't be used.
-        RestError: The workload can't be read.
+    Raises `ProbeError` if the URL, a header or the CA can't be used, and `RestError`.
     """
     if not settings.app_url and (settings.app_header or settings.app_ca):
         raise ProbeError(
@@ -123,9 +112,8 @@ def from_options(context: ExperimentContext, settings: Settings) -> list[Probe]:
 
 
 def _service(context: ExperimentContext, key: str) -> Service | None:
-    """Return the Service `key` (NAMESPACE/NAME). Raises `ProbeError` if it does not exist.
-
-    The result is None if this account may not read the namespace, and no application under test is in it.
+    """Raises `ProbeError` if the Service does not exist. Returns None for an unreadable namespace that is not under
+    test.
     """
     namespace, _, name = key.partition("/")
     try:
@@ -151,7 +139,6 @@ def check_definitions(key: str, probes: Collection[PolicyProbe], service: Servic
 
 
 def require_service(key: str, names: Collection[str]) -> None:
-    """Raise `ProbeError` unless `key`, which is NAMESPACE/NAME, is among the `names` of that namespace's Services."""
     namespace, _, name = key.partition("/")
     if name not in names:
         others = ", ".join(sorted(names)[:10]) or "none"
@@ -162,7 +149,7 @@ def require_service(key: str, names: Collection[str]) -> None:
 
 
 def service_port(probe: PolicyProbe, service: Service) -> ServicePort:
-    """Return the port to which a probe is sent. Raises `ValueError` unless it selects exactly one."""
+    """Raises `ValueError` unless the probe selects exactly one port."""
     ports, matching = service.tcp_ports(), service.tcp_ports(probe.port)
     if len(matching) == 1:
         return matching[0]
@@ -176,7 +163,7 @@ def service_port(probe: PolicyProbe, service: Service) -> ServicePort:
 
 
 def as_probe(probe: PolicyProbe, name: str = "", backend: str = "", service: str = "") -> Probe:
-    """Return the probe as a probe without a URL. Raises `ValueError` if one of its secrets can't be read."""
+    """Convert an entry of the policy to a `Probe` without a URL. Raises `ValueError` if a secret can't be read."""
     headers = {header: _text(value) for header, value in probe.headers.items()}
     if probe.bearer_token:
         headers["Authorization"] = f"Bearer {probe.bearer_token.read()}"
@@ -237,7 +224,6 @@ def _inside(
 
 
 def _by_url(context: ExperimentContext, probe: PolicyProbe, request: Probe, template: PodTemplate) -> Probe:
-    """Return the probe for a probe with its own `url`, which is sent from this machine with its TLS settings."""
     tls = Tls(
         ca_file=_file(probe.ca_file),
         cert_file=_file(probe.cert_file),
@@ -284,7 +270,6 @@ def _outside(context: ExperimentContext, probe: Probe, template: PodTemplate, *,
 
 
 def _check(probe: Probe) -> None:
-    """Raise ValueError for whatever the prober would reject or ignore."""
     prepare(probe)
     url = urlsplit(probe.url)
     names = {name.lower() for name in probe.headers}

@@ -40,11 +40,7 @@ class LocustfileError(ValueError):
 
 
 def configured(settings: Settings, profile: Profile) -> Traffic | None:
-    """Return the policy's `traffic` with the options applied, or None if there is no locustfile.
-
-    Raises:
-        ValueError: An option is out of range, or has no effect.
-    """
+    """Return the policy's `traffic` with the options applied, or None without a locustfile. Raises `ValueError`."""
     options = {
         "locustfile": settings.locustfile,
         "host": settings.locust_host,
@@ -67,18 +63,13 @@ def configured(settings: Settings, profile: Profile) -> Traffic | None:
 
 
 def default_host(settings: Settings) -> str:
-    """Return the host for user classes that name none: that of `--app-url`."""
     parts = urlsplit(settings.app_url)
     return f"{parts.scheme}://{parts.netloc}" if parts.netloc else ""
 
 
 @cache
 def check(traffic: Traffic, fallback_host: str) -> list[str]:
-    """Import the locustfile without starting a user, and return its hosts without credentials.
-
-    Raises:
-        LocustfileError: The file can't be imported, or has no user class, task or host.
-    """
+    """Import the locustfile without starting a user, and return its hosts. Raises `LocustfileError`."""
     locust = Locust(traffic, fallback_host, import_only=True)
     try:
         return locust.wait_imported()

@@ -38,7 +38,7 @@ class ObjectiveError(ValueError):
 
 
 class ObjectiveResult(msgspec.Struct, frozen=True):
-    """The result of one objective. `worst` is the value nearest to its limit or furthest beyond it."""
+    """`worst` is the value nearest to the objective's limit, or furthest beyond it."""
 
     objective: Objective
     verdict: Verdict
@@ -47,15 +47,12 @@ class ObjectiveResult(msgspec.Struct, frozen=True):
 
     @property
     def message(self) -> str:
-        """The description with the objective's name and limit."""
         objective = self.objective
         bound = "at most" if objective.min is None else "at least"
         return f"{objective.name} ({bound} {objective.limit:g}): {self.description}"
 
 
 class Objectives:
-    """The objectives of a profile, with the Prometheus that evaluates them."""
-
     def __init__(self, objectives: Sequence[Objective], prometheus: Prometheus) -> None:
         self._objectives = objectives
         self._prometheus = prometheus
@@ -89,7 +86,6 @@ class Objectives:
         raise ObjectiveError(unmet[0][0], f"{unmet[0][1]} without a disruption, so nothing was changed")
 
     def _problem(self, objective: Objective) -> str:
-        """Return why the objective is not met right now, or an empty string if it is met."""
         try:
             values = [sample.value for sample in self._prometheus.instant(objective.query)]
         except PrometheusError as error:
@@ -100,7 +96,7 @@ class Objectives:
         return "" if objective.is_met_by(worst) else f"it is {worst:.4g}, beyond its limit of {objective.limit:g}"
 
     def read(self, start: float, end: float) -> dict[str, Reading]:
-        """Return the result of each query from `start` until the first scrape after `end` (monotonic times)."""
+        """Return the result of each query from `start` until the first scrape after `end`."""
         deadline = clock.now() + MAX_SAMPLE_AGE_S
         readings = {}
         for objective in self._objectives:
@@ -112,10 +108,7 @@ class Objectives:
         return readings
 
     def _read(self, objective: Objective, start: float, end: float, deadline: float) -> Reading:
-        """Wait for the first scrape after `end`, and run the objective's range query from `start` to that scrape.
-
-        `start` and `end` are Unix times on Prometheus' clock. The wait ends at `deadline` on the monotonic clock.
-        """
+        """`start` and `end` are Unix times on Prometheus' clock, and `deadline` is on the monotonic clock."""
         selectors = promql.current_selectors(objective.query)
         for _ in attempts(deadline - clock.now(), POLL_S):
             sample_times = {selector: times for selector in selectors if (times := self._sample_times(selector))}
@@ -195,10 +188,8 @@ def check_query(objective: Objective) -> None:
 
 
 def configured(settings: Settings, profile: Profile, cluster: Cluster) -> Objectives | None:
-    """Return the policy's objectives, or None if it has none. No request is sent.
-
-    Raises:
-        ObjectiveError: No Prometheus can be used.
+    """Return the policy's objectives, if any, without a request. Raises `ObjectiveError` if no Prometheus
+    can be used.
     """
     if not profile.objectives:
         return None
@@ -227,7 +218,6 @@ def checks(objectives: Sequence[Objective], readings: Mapping[str, Reading]) -> 
 
 
 def evaluate(objective: Objective, readings: Mapping[str, Reading]) -> ObjectiveResult:
-    """Compare the reading of the objective's query with its limit."""
     reading = readings.get(objective.query, Reading(problem="the experiment ended without evaluating it"))
     outcome = evaluate_series(objective, reading.series, reading.step_count)
     return (

@@ -14,7 +14,6 @@ MIN_REQUESTS = 3  # of one name during the fault
 
 
 def split(requests: Sequence[Call], start: float, timeout_s: float) -> tuple[list[Call], list[Call]]:
-    """Return the requests whose outcome was decided before `start`, and the others."""
     before: list[Call] = []
     after: list[Call] = []
     for request in requests:
@@ -42,5 +41,4 @@ def describe_failures(requests: Sequence[Call]) -> str:
 
 
 def disturbed(experiment: Experiment) -> list[RequestResult]:
-    """Return the named requests of the locustfile of which any failed after the injection."""
     return [request for request in experiment.targets if request.kind == TRAFFIC_KIND and request.outage_windows]

@@ -9,12 +9,7 @@ from evenkeel.chaos.context.settings import Settings
 
 
 def check(settings: Settings) -> str:
-    """Import the locustfile and send each objective's query once. Return a description of the traffic, if any.
-
-    Raises:
-        ValueError: The locustfile, an option for it, an objective or the profile is invalid.
-        ClusterError: The cluster can't be opened.
-    """
+    """Return a description of the traffic, if any. Raises `ValueError` for an invalid setting, and `ClusterError`."""
     profile = settings.load_profile()
     if profile.objectives and (configured := objectives.configured(settings, profile, settings.open_cluster())):
         configured.check()

@@ -49,12 +49,11 @@ class UserTraffic:
         self._stopped = inf
 
     def start(self) -> None:
-        """Launch Locust. Raises `LocustfileError` if there is no such file."""
+        """Raises `LocustfileError` if there is no such file."""
         self._process = self._launch()
 
     @property
     def process(self) -> Locust:
-        """The process, once it is launched."""
         assert self._process is not None
         return self._process
 
@@ -71,11 +70,7 @@ class UserTraffic:
             raise LocustfileError(traffic, f"only {users} of {traffic.users} users got through on_start and still run")
 
     def wait_for_baseline(self) -> None:
-        """Wait until all users run, and each request has been seen to work.
-
-        Raises:
-            LocustfileError: The traffic does not work even without a disruption.
-        """
+        """Wait until all users run, and each request has been seen to work. Raises `LocustfileError`."""
         traffic = self._traffic
         self.wait_for_users()
         started = self.process.recording().until
@@ -101,7 +96,6 @@ class UserTraffic:
                 raise LocustfileError(traffic, f"every {name} at {hosts} fails without a disruption ({errors})")
 
     def _working_recording(self) -> LocustRecording:
-        """Return the recording so far. Raises `LocustfileError` if Locust, a task or an `on_start` has failed."""
         if exit_reason := self.process.exit_reason:
             raise LocustfileError(self._traffic, exit_reason)
         recording = self.process.recording()
@@ -120,15 +114,10 @@ class UserTraffic:
         return {name: requests for name, requests in by_name.items() if self._is_evaluated(name)}
 
     def evaluated_requests(self) -> dict[str, list[Request]]:
-        """Return the requests so far by name, without those that are only observed."""
         return self._evaluated(self.process.recording())
 
     def history(self, start: float) -> CallHistory:
-        """Return the requests so far, for running traffic whose warm-up ended at `start`.
-
-        The history also says when Locust itself stalled, and lists the problems because of which failures may have gone
-        unnoticed. Locust's periodic status reports are ignored until all users have started.
-        """
+        """Return the requests so far, for running traffic whose warm-up ended at `start`."""
         if self._process is None:
             return CallHistory((), start, start)
         traffic = self._traffic
@@ -157,10 +146,8 @@ class UserTraffic:
         )
 
     def longest_outage(self, since: float) -> tuple[float, str]:
-        """Return the seconds and the name of the longest outage that is proven so far.
-
-        Raises:
-            LocustfileError: Locust has ended.
+        """Return the seconds and the name of the longest proven outage. Raises `LocustfileError` if Locust
+        has ended.
         """
         if exit_reason := self.process.exit_reason:
             raise LocustfileError(self._traffic, exit_reason)
@@ -176,8 +163,7 @@ class UserTraffic:
     def is_conclusive(self, since: float, recovered: float) -> bool:
         """Return whether waiting for more requests would change no verdict, or has gone on for too long.
 
-        `since` is the monotonic time at which the disruption began. `recovered` is the time by which everything other
-        than this traffic had recovered.
+        The disruption began at `since`, and everything other than this traffic had recovered by `recovered`.
         """
         if self.limit_s is None:
             return True
@@ -185,11 +171,7 @@ class UserTraffic:
         return timed_out or self._has_settled(since, recovered)
 
     def _has_settled(self, since: float, recovered: float) -> bool:
-        """Return whether the result of every evaluated request name is final, or Locust has ended.
-
-        No request from before `recovered` may be in flight. Each name must have exceeded the limit, or have stopped
-        failing and have had time for enough requests.
-        """
+        """Return whether the result of every evaluated request name is final, or Locust has ended."""
         if self.process.exit_reason:
             return True
         recording = self.process.recording()
@@ -226,7 +208,6 @@ class UserTraffic:
             self.process.stop()
 
     def finish(self) -> LocustRun:
-        """Stop the traffic, and return all that it has recorded."""
         self.stop()
         traffic = self._traffic
         return LocustRun(

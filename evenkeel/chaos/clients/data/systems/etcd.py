@@ -34,8 +34,6 @@ _connections = itertools.count()  # spreads the clients over the members
 
 
 class Etcd(System):
-    """An etcd cluster, given by the addresses of its members."""
-
     schemes = ("etcd", TLS_SCHEME)
     advice = "run three members, and never restore one from a backup while the others keep running"
     registers = True
@@ -82,7 +80,6 @@ class Etcd(System):
         self._request("kv/put", key=_base64(f"{self._prefix}writes/{number:012}"), value="")
 
     def stored_writes(self) -> Iterator[int]:
-        """Yield the writes in order of creation revision, each as many times as its key was written."""
         keys = self._keys_with_prefix(f"{self._prefix}writes/")
         for key in sorted(keys, key=lambda key: int(key["create_revision"])):
             yield from [int(b64decode(key["key"])[-12:])] * int(key["version"])
@@ -133,10 +130,8 @@ class Etcd(System):
 
 
 def _base64(text: str) -> str:
-    """Encode a key or value in base64, as the JSON gateway expects."""
     return b64encode(text.encode()).decode()
 
 
 def _prefix_end(prefix: str) -> str:
-    """Return the first key that sorts after all keys with the prefix."""
     return prefix[:-1] + chr(ord(prefix[-1]) + 1)

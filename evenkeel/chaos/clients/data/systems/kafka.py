@@ -23,8 +23,6 @@ BROKER_DEFAULT = -1
 
 
 class Kafka(System):
-    """A Kafka cluster, given by its bootstrap servers."""
-
     schemes = ("kafka",)
     extra = "kafka"
     advice = "send with acks=all to topics with three replicas and min.insync.replicas=2"
@@ -79,7 +77,6 @@ class Kafka(System):
                 raise
 
     def _administer(self, method: str, topic: Any) -> None:
-        """Call a method of the admin client for the topic, and wait for the controller's response."""
         client = self._library.admin.AdminClient(self.options)  # must stay alive until the response arrives
         getattr(client, method)([topic])[self._name].result(TIMEOUT_S)
 

@@ -26,8 +26,6 @@ killed connection. After any other server error the statement was rolled back.
 
 
 class MySQL(System):
-    """A MySQL or MariaDB server or cluster."""
-
     schemes = ("mysql", "mariadb")
     extra = "mysql"
     advice = (
@@ -65,7 +63,6 @@ class MySQL(System):
             raise ConnectionError(READ_ONLY_MESSAGE)
 
     def _execute(self, statement: str, *values: int) -> list[tuple[Any, ...]]:
-        """Execute a statement in its own transaction, and return its rows."""
         with self._connection.cursor() as cursor:
             try:
                 cursor.execute(statement, values)

@@ -27,8 +27,6 @@ IN_DOUBT_SQLSTATES = ("08", "57P", "40003", "XX")
 
 
 class Postgres(System):
-    """A PostgreSQL server or cluster, given by a libpq URL."""
-
     schemes = ("postgres", "postgresql")
     extra = "postgres"
     advice = "name a standby in synchronous_standby_names and leave synchronous_commit on"
@@ -67,11 +65,7 @@ class Postgres(System):
             self._socket.shutdown(socket.SHUT_RDWR)
 
     def execute(self, statement: str, *values: int | None, timeout_s: float = TIMEOUT_S) -> list[tuple[int, ...]]:
-        """Execute a statement in its own transaction, and return its rows, or else its row count.
-
-        Raises:
-            RefusedWriteError: The server reported an error that means that the statement was rolled back.
-        """
+        """Return the rows, or else the row count. Raises `RefusedWriteError` if the statement was rolled back."""
         try:
             with self._timeout(timeout_s):
                 cursor = self._connection.execute(statement.encode(), values)

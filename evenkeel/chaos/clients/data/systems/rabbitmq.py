@@ -27,8 +27,6 @@ PREFETCH_COUNT = 60_000
 
 
 class RabbitMQ(System):
-    """A RabbitMQ broker or cluster."""
-
     schemes = tuple(PORTS)
     extra = "rabbitmq"
     advice = "use quorum queues on three nodes, persistent messages and publisher confirms"

@@ -24,8 +24,6 @@ SENTINEL_SCHEME = "redis+sentinel"
 
 
 class Redis(System):
-    """A Redis primary, given by its address or discovered through Sentinel."""
-
     schemes = ("redis", "rediss", SENTINEL_SCHEME)
     extra = "redis"
     advice = "set min-replicas-to-write and appendfsync always, and let clients WAIT for a replica (?wait=1 in the URL)"
@@ -71,9 +69,8 @@ class Redis(System):
         return self._connection.read_response()
 
     def write(self, number: int) -> None:
-        """Append the number to the list. With `?wait=N`, also wait until N replicas have it.
-
-        Only an error response to RPUSH is a refusal. If too few replicas confirm the write, it may still be stored.
+        """Only an error response to RPUSH is a refusal. If too few replicas confirm the write, it may still
+        be stored.
         """
         push = ("RPUSH", self._key, number)
         try:

@@ -24,8 +24,6 @@ RETRY_INTERVAL_S = 0.5
 
 
 class S3(System):
-    """A bucket in an S3-compatible object store."""
-
     schemes = ("s3", "s3+http", "s3+https")
     extra = "s3"
     advice = "keep each object on more than one disk and machine, by copies or erasure coding"

@@ -31,18 +31,13 @@ FORMAT = "evenkeel-inside/1"
 
 
 def architectures() -> list[str]:
-    """Return the supported architectures, named as nodes report them: amd64 and arm64."""
     return sorted(build.COMPILER_TARGETS)
 
 
 def binary(architecture: str, progress: Progress = lambda message: None) -> Path:
-    """Return the path of the prober's binary for an architecture.
+    """Return the shipped binary, or else compile it into the cache, once for all concurrent callers.
 
-    A released wheel has it, and so has a checkout after `make prober`. Otherwise it is compiled into the cache, once;
-    concurrent callers wait for the same build.
-
-    Raises:
-        ArtifactError: The binary must be compiled, and that fails.
+    Raises `ArtifactError` if the build fails.
     """
     shipped = build.binary_path(architecture)
     if build.is_up_to_date(shipped):
@@ -93,11 +88,7 @@ def arguments(
 
 
 def request_entry(probe: Probe) -> bytes:
-    """Return the probe's part of the requests file. It holds headers and body, so it may be a secret.
-
-    Raises:
-        ValueError: The program can't send the request or check the response as the probe defines them.
-    """
+    """Return the probe's part of the requests file, which may be secret. Raises `ValueError` if it is unsupported."""
     request = b"" if probe.url.startswith("dns:") else _encode_request(probe)
     expected = probe.expect.encode()
     if len(expected) > MAX_EXPECTED_BYTES:
@@ -146,12 +137,9 @@ class LogLine(msgspec.Struct, frozen=True):
 
 
 def parse_log(text: str, key: str, requests: Sequence[Probe]) -> list[LogLine]:
-    """Parse the complete lines of the log of a prober of `requests`, or of its tail.
+    """Parse a prober's log or its tail. Garbled lines are skipped, so their requests count as not sent.
 
-    Truncated and garbled lines are skipped, so their probes count as not sent.
-
-    Raises:
-        LogError: The log has another prober's key, or the prober did not start.
+    Raises `LogError`.
     """
     lines = []
     complete_text, _, _ = text.rpartition("\n")

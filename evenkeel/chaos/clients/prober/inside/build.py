@@ -22,7 +22,7 @@ COMPILER_LOCK = Path(__file__).with_name("compiler.lock")
 ZIG_VERSION = "0.17.0"  # compiler.lock and pyproject.toml pin the `ziglang` package to the same version
 COMPILER_FLAGS = ("-std=c11", "-Os", "-Wall", "-Wextra", "-Werror", "-static", "-s")
 COMPILER_TARGETS = {"amd64": "x86_64-linux-musl", "arm64": "aarch64-linux-musl"}
-"""The compiler's probe for each value of a node's `status.nodeInfo.architecture`."""
+"""The compiler's target for each value of a node's `status.nodeInfo.architecture`."""
 
 
 class BuildError(Exception):
@@ -30,7 +30,6 @@ class BuildError(Exception):
 
 
 def binary_path(architecture: str, directory: Path = SOURCE.parent) -> Path:
-    """Return the path of the binary for an architecture. The file may not exist."""
     return directory / f"prober.{architecture}"
 
 
@@ -46,12 +45,10 @@ def is_up_to_date(binary: Path) -> bool:
 
 
 def host_architecture() -> str:
-    """Return this machine's architecture, named as nodes report it."""
     return "arm64" if platform.machine() in ("aarch64", "arm64") else "amd64"
 
 
 def compiler_is_installed() -> bool:
-    """Return whether this Python environment has the pinned compiler."""
     try:
         return metadata.version("ziglang") == ZIG_VERSION
     except metadata.PackageNotFoundError:
@@ -59,12 +56,9 @@ def compiler_is_installed() -> bool:
 
 
 def compile_binary(architecture: str, directory: Path, packages: Path | None = None) -> Path:
-    """Compile the binary for an architecture into `directory`, and return its path.
+    """`packages` is a directory into which `COMPILER_LOCK` was installed, and gets the compiler's cache too.
 
-    `packages` is a directory into which `COMPILER_LOCK` was installed. The compiler then keeps its cache there too.
-
-    Raises:
-        BuildError: The pinned compiler is not installed, or compilation failed.
+    Raises `BuildError`.
     """
     if packages is None and not compiler_is_installed():
         raise BuildError(
@@ -87,7 +81,6 @@ def compile_binary(architecture: str, directory: Path, packages: Path | None = N
 
 
 def main() -> None:
-    """Compile this machine's binary beside the source, if it is missing or stale."""
     architecture = host_architecture()
     if not is_up_to_date(binary_path(architecture)):
         sys.stderr.write(f"compiling the in-cluster prober for {architecture} (about a minute the first time)\n")
