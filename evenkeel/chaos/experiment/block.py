@@ -142,7 +142,6 @@ class Block:
                     self._end()
 
     def prepare(self) -> None:
-        """Take the steps before the injection."""
         with self._stack.step_lock:
             self.check()
             self.guard()
@@ -150,7 +149,6 @@ class Block:
             self.choose_victim()
 
     def check(self) -> None:
-        """Run the preflight checks."""
         with self.step():
             progress.report(f"{self.run.experiment.name}: preflight and baseline")
             self._account_for_others()
@@ -166,13 +164,11 @@ class Block:
             preparation.start_watchdog(run)
 
     def observe(self) -> None:
-        """Begin to record the cluster's events, and the changes that others make."""
         with self.step():
             preparation.start_observer(self.run)
             self._changes.watch(interference.workloads(self.run))
 
     def choose_victim(self) -> None:
-        """Choose the victim, and record its rollback."""
         run = self.run
         with self.step():
             injection.prepare(run)
@@ -198,7 +194,6 @@ class Block:
             injection.recheck(self.run)
 
     def start(self) -> None:
-        """Inject the prepared fault, and wait for its proof."""
         with self._stack.step_lock:
             self.inject()
             self.verify()
@@ -295,16 +290,13 @@ class Block:
 
     @property
     def is_closed(self) -> bool:
-        """Whether the `guarded` statement has ended."""
         return self._history is not None
 
     @property
     def history(self) -> History:
-        """What has happened in the block."""
         return replace(self._history or collection.of_block(self.run), metrics=self.run.metrics)
 
     def _clean_up(self) -> None:
-        """Stop the background threads, and roll back the journal entries that don't belong to enclosing blocks."""
         run = self.run
         run.observer.stop()
         self._sustainer.close()
@@ -409,7 +401,6 @@ class Block:
                 recovery.take_ending(run, self._endings.pop())
 
     def _roll_back(self) -> None:
-        """Roll back the faults of the inner blocks that are still in place, innermost first, and then this fault."""
         blocks = self._stack.blocks
         for inner in reversed(blocks[blocks.index(self) + 1 :]):
             if inner.run.times.rollback_started == NEVER:
@@ -438,7 +429,6 @@ class Block:
 
     @contextmanager
     def _on_stack(self) -> Iterator[None]:
-        """Register this block as open on its cluster. The outermost block also installs the signal handlers."""
         key = safety_session.cluster_key(self.run.context.cluster)
         stack = self._stack = _stacks.setdefault(key, self._stack)
         self.run.monitor = stack.monitor
@@ -456,7 +446,6 @@ class Block:
         return [block.run for block in self._stack.blocks if block is not self]
 
     def _account_for_others(self) -> None:
-        """Record in the context which pods and nodes the other blocks have hit, or are prepared to hit."""
         ended_unrecovered = [
             run for block in self._stack.blocks for run in block._inner_runs if run.times.healthy == NEVER
         ]
@@ -464,7 +453,6 @@ class Block:
         self.run.context.other_faults = _faults_of(open_unrecovered + ended_unrecovered)
 
     def _others_in_place(self) -> list[Block]:
-        """Return the other open blocks whose fault was injected and is not yet being rolled back."""
         others = (block for block in self._stack.blocks if block is not self)
         return [
             block for block in others if block.run.times.injected < NEVER and block.run.times.rollback_started == NEVER
@@ -472,7 +460,6 @@ class Block:
 
 
 def _faults_of(runs: Sequence[ExperimentRun]) -> OtherFaults | None:
-    """Return the pods, nodes and applications that the faults of these runs hit, or None if there are no runs."""
     if not runs:
         return None
     return OtherFaults(

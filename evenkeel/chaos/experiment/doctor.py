@@ -35,13 +35,10 @@ class Ability(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def possible(self) -> bool:
-        """Whether the cluster supports it."""
         return not self.unavailable_reason
 
 
 class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
-    """The capabilities and faults that a cluster supports, as `evenkeel cluster doctor` reports them."""
-
     cluster: str
     distribution: str
     profile: str  # the profile that matches the cluster
@@ -53,7 +50,7 @@ class Diagnosis(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def examine(cluster: Cluster, distribution: str, profile: str) -> Diagnosis:
-    """Return the diagnosis for `cluster`. Raises `ClusterError` if the cluster can't be read."""
+    """Raises `ClusterError` if the cluster can't be read."""
     if cluster.confined_to:
         return _examine_namespace(cluster, distribution, profile)
     reasons = {capability: cluster.unsupported_reason(capability) for capability in Capability}

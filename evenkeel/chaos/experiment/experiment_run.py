@@ -37,8 +37,6 @@ NO_VICTIM = Victim("", "")
 
 
 class Injection(msgspec.Struct):
-    """The state of a fault's injection: its blast radius, the evidence for its proof, and its recorded rollback."""
-
     footprints: Sequence[Footprint] = ()
     blast_radius: list[str] = []  # the accepted outages
     hit: list[str] | None = None  # the workloads and Services that lose Ready pods, as in `Result.hit`
@@ -96,7 +94,7 @@ class ExperimentRun(msgspec.Struct):
 
     @property
     def tests_control_plane(self) -> bool:
-        """Whether the control plane is the subject of the experiment."""
+        """Whether the experiment tests the control plane."""
         return self.aimed_at_control_plane or self.experiment.variant in self.fault.control_plane_variants
 
     @property
@@ -127,7 +125,6 @@ class ExperimentRun(msgspec.Struct):
 
     @property
     def affected_nodes(self) -> frozenset[str]:
-        """The nodes that the fault disrupts as a whole."""
         return affected_nodes(self.fault, self.victim)
 
     @property
@@ -137,17 +134,14 @@ class ExperimentRun(msgspec.Struct):
         return ClientLimits(self.fault.id, stopped, {}, settings.must_survive, settings.max_outage_s)
 
     def read_cpu_usage(self) -> None:
-        """Record the CPU counters of the machine that the nodes share, if they share one."""
         self.cpu_usage.append(self.context.cluster.cpu_usage())
 
     @property
     def samples_path(self) -> Path:
-        """The file to which the prober writes its samples."""
         return self.settings.samples_directory() / f"{self.id}.samples"
 
     @property
     def active_session(self) -> SafetySession:
-        """The session with the journal and the watchdog. Raises `GuardError` if there is none."""
         if self.session is None:
             raise GuardError(
                 "refusing to change the cluster: the watchdog process that would roll the change back is not running"
@@ -156,7 +150,6 @@ class ExperimentRun(msgspec.Struct):
 
     @property
     def observed(self) -> Observation:
-        """The state transitions observed so far, from which the fault is evaluated."""
         return Observation(self.context, self.victim, self.observer.changes, self.times.injected)
 
 

@@ -72,7 +72,6 @@ def check(
 def _evaluate_control(
     cluster: Cluster, profile: Profile, control: str, kinds: Collection[type[Object]] | None
 ) -> tuple[ControlOutcome, frozenset[type[Object]]]:
-    """Return the control's outcome on the live cluster, and the kinds that it read."""
     client = connect(cluster)
     snapshot = live.read(client, discovery.read_facts(cluster, client), collectors=COLLECTORS, kinds=kinds)
     outcome = verdict.evaluate_control(catalogue.all_controls()[control], snapshot, fixture_values(snapshot, profile))

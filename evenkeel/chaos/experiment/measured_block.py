@@ -65,7 +65,6 @@ class MeasuredBlock:
 
     @property
     def clients(self) -> Clients:
-        """The clients, once they have started."""
         assert self._clients is not None
         return self._clients
 
@@ -137,7 +136,6 @@ class MeasuredBlock:
             detection.audit(run, self._controls, Stage.IN_EFFECT)
 
     def wait_for_recovery(self, *, meanwhile: Callable[[], None] = lambda: None) -> None:
-        """Wait until the cluster and the clients have recovered as far as they can while the fault is in place."""
 
         def poll() -> None:
             self.run.cut_short |= bool(self.clients.prober.ended_early)
@@ -149,7 +147,6 @@ class MeasuredBlock:
             self._edges = edge_faults.finish(self.run) or self._edges
 
     def stop(self) -> None:
-        """Roll the fault back, and wait until the cluster is healthy and the clients succeed."""
         if self.block.roll_back():
             self._recover(self.block.wait_until_healthy)
 
@@ -232,6 +229,5 @@ class MeasuredBlock:
 
 
 def _require_hit(run: ExperimentRun, victim: Victim) -> None:
-    """Refuse a fault that an application must survive, but that would miss it."""
     if refusals := injection.misses(run, victim):
         raise RefusedError(refusals)

@@ -106,12 +106,7 @@ class DuringClients:
     def start(self) -> None:
         """Start watching the cluster and sending probes, and return when every probe succeeds.
 
-        Raises:
-            NoBaselineError: A probe fails already.
-            ObjectiveError: An objective of the policy can't be evaluated.
-            ProbeError: The probe pods can't be started.
-            ClusterError: The nodes or pods can't be read.
-            ProberError: The prober did not start.
+        Raises `NoBaselineError`, `ObjectiveError`, `ProbeError`, `ClusterError` or `ProberError`.
         """
         plan, directory = self.plan, self._settings.samples_directory()
         self._objectives = objectives.configured(self._settings, plan.profile, plan.cluster)
@@ -158,25 +153,17 @@ class DuringClients:
             return dict(self._follower.history.nodes)
 
     def take_news(self) -> list[tuple[str, str]]:
-        """Return the timestamp and a phrase for each change of a node or pod since the previous call or the start."""
         with self._follower.lock:
             news = list(self._follower.history.news)
             self._follower.history.news.clear()
         return [(self._clock.format_timestamp(at), text) for at, text in news if at > self._since]
 
     def is_settled(self, since: float) -> bool:
-        """Return whether no watched pod is starting or terminating, and the pods have been quiet for a while.
-
-        The quiet period counts from the last change of a pod, or from the monotonic time `since` if that is later.
-        """
+        """Return whether no watched pod is starting or terminating, and all have been quiet for a while."""
         return self._follower.is_settled(since)
 
     def finish(self, checks: Sequence[Check] = ()) -> History:
-        """Stop the clients, and return the observation's history.
-
-        The history has the outages of each observed request, and the disruptions that were seen in the
-        cluster, such as drains. It also has the caller's `checks`, and further checks that say what was not observed.
-        """
+        """Stop the clients, and return the history with the caller's `checks` and those on what was not observed."""
         period = Interval(self._since, clock.now())
         was_current = self._follower.is_current
         cluster_read_gaps = self._follower.stop()
@@ -204,7 +191,6 @@ class DuringClients:
             )
         for outages in series:
             outages.finish(period.end)
-        # A hole is a period without samples.
         for outages in from_pods:
             outages.holes = [replace(hole, reason="no probe pod observed it") for hole in outages.holes]
         gaps = self._gap_checks(
@@ -242,7 +228,6 @@ class DuringClients:
             )
 
     def _periods_of(self, service: str) -> list[Interval]:
-        """Return the period of each disruption in which `service` lost a pod."""
         return [
             period_of(disruption)
             for disruption in self.disruptions
@@ -308,7 +293,6 @@ def pod_placements(
 
 
 def _read(source: Prober | MergedSamples | None, series: Sequence[OutageSeries], name: str) -> Iterator[str]:
-    """Add the samples of `source` to the series of its probes, and yield the reasons why some may be missing."""
     if source is None:
         return
     if source.ended_early:

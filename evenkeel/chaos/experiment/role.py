@@ -46,12 +46,10 @@ PLAN_PERMISSIONS = (
 
 
 def api_only_faults() -> list[Fault]:
-    """Return the faults that need only the Kubernetes API. The default role covers these."""
     return [fault for fault in catalogue.all_faults().values() if not fault.requirements.capabilities]
 
 
 def node_faults() -> list[Fault]:
-    """Return the API-only faults, and those that need only a privileged pod on a node or its power control."""
     unsupported = {Capability.NODE_CONSOLE, Capability.NODE_DISKS, Capability.LOAD_BALANCER, Capability.MONITORING}
     return [fault for fault in catalogue.all_faults().values() if not fault.requirements.capabilities & unsupported]
 
@@ -64,18 +62,15 @@ def reaches_other_namespaces(fault: Fault) -> bool:
 
 
 def manifests(faults: Sequence[Fault], applications: Sequence[Application], options: str = "") -> str:
-    """Return the RBAC manifests for `faults`, which target the first of `applications`.
+    """Return the RBAC manifests for `faults` on the first of `applications`. `options` is shown in their header.
 
-    There is one ClusterRole, and one Role per namespace with the permissions that the ClusterRole lacks. Each resource
-    has its own rule, so that no rule grants more than is needed. `options` is shown in the header as the command's
-    options.
+    Each resource has its own rule, so that no rule grants more than is needed.
     """
     app = " and ".join(dict.fromkeys(application.namespace for application in applications))
     return _render(_cluster_permissions(faults, applications), faults, app=app, options=options)
 
 
 def _cluster_permissions(faults: Sequence[Fault], applications: Sequence[Application]) -> set[Permission]:
-    """Return all permissions that `faults` need in a run that is not confined to a namespace."""
     needed = {*common_permissions(applications), *probe_pod.SECRET_PERMISSIONS}
     for fault in faults:
         of_fault = fault_permissions(fault.requirements.permissions, applications)

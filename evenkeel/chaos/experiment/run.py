@@ -51,7 +51,6 @@ def run(
     """
     if audits is not None:
         audits.before()
-    # `hit` names the applications and pods that the fault hit, for the audit afterwards.
     conclusion, repeatable, hit = _attempt(experiment, settings, fault)
     first = conclusion.result()
     outside_changes = conclusion.record.interference

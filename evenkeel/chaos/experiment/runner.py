@@ -61,7 +61,6 @@ class DryRun(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def names_file(name: str) -> bool:
-    """Return whether `name` is the path of a Chaos Toolkit file."""
     return Path(name).suffix in (".yaml", ".yml", ".json")
 
 
@@ -98,7 +97,6 @@ def without_fault(name: str, settings: Settings, permissions: tuple[Permission, 
 
 
 def run(name: str, settings: Settings, variant: str = "", audits: Audits | None = None) -> Result:
-    """Look an experiment up, and run it as `run_chosen` does."""
     return run_chosen(*find_experiment(name, variant), settings, audits)
 
 
@@ -123,20 +121,15 @@ def audits_for(settings: Settings) -> Audits:
 
 
 def plan(name: str, settings: Settings, variant: str = "") -> DryRun:
-    """Look an experiment up, and return its `dry_run`."""
     chosen, fault = find_experiment(name, variant)
     return dry_run(chosen, settings, fault)
 
 
 def dry_run(chosen: Experiment, settings: Settings, fault: Fault, *, probes: bool = True) -> DryRun:
-    """Return what the experiment `chosen` would do with `fault`, and why it would be refused. Nothing is changed.
+    """Return what the experiment would do, and why it would be refused. Nothing is changed.
 
-    This runs the checks that precede a real injection. Even if they refuse the fault, it goes on to choose the victim
-    and to describe the affected services and the rollback, unless the fault does not apply to this cluster or would
-    leave the namespace that the run is confined to.
-
-    With `probes`, the preflight checks of Evenkeel's own probes run too. Raises `ClusterError`, `ProfileError` or
-    `InternalError`.
+    The victim and the rollback are described even after a refusal, where that is possible. With `probes`, the preflight
+    checks of Evenkeel's own probes run too. Raises `ClusterError`, `ProfileError` or `InternalError`.
     """
     experiment_run = preparation.open_run(chosen, settings, fault)
     experiment_run.context.cluster.dry_run = True
@@ -202,7 +195,6 @@ def busiest_variant(chosen: Experiment, fault: Fault, settings: Settings) -> str
 
 
 def settings_for(cluster: Cluster, **others: Any) -> Settings:
-    """Return the settings that select an already opened cluster. `others` are further fields of `Settings`."""
     return Settings(**others).for_cluster(cluster)
 
 

@@ -56,7 +56,6 @@ def conclude(history: History) -> Conclusion:
 
 
 def _describe(run: ExperimentRun) -> Result:
-    """Return the descriptive part of the run's result: names, timestamps and proof, but no verdict yet."""
 
     def text(at: float) -> str | None:
         return None if at == NEVER else run.clock.format_timestamp(at)
@@ -91,7 +90,6 @@ def _describe(run: ExperimentRun) -> Result:
 
 
 def _record(run: ExperimentRun) -> ExperimentRecord:
-    """Return the facts about the run from which its verdict is decided."""
     injected = run.times.injected < NEVER
     return ExperimentRecord(
         not_applicable=run.not_applicable,
@@ -111,7 +109,6 @@ def _record(run: ExperimentRun) -> ExperimentRecord:
 
 
 def _stop(run: ExperimentRun) -> Stop | None:
-    """Return which stop condition triggered and when, or None if none did."""
     trigger = run.trigger
     if trigger is None:
         return None
@@ -120,7 +117,6 @@ def _stop(run: ExperimentRun) -> Stop | None:
 
 
 def _cluster_events(run: ExperimentRun) -> ClusterEvents:
-    """Return what the observer saw: the steps of the recovery, its own polls, and changes of leaders."""
     observer = run.observer
     return ClusterEvents(
         steps=recovery_steps(run.fault.observers, run.observed) if run.times.injected < NEVER else (),

@@ -2,9 +2,6 @@
 
 Each disruption, such as a drain or a rollout, gets one entry with the outages that it caused. A last entry covers the
 rest of the time.
-
-A *window* is one outage of that request. A
-disruption's *losses* are the pods that it took out of service.
 """
 
 from __future__ import annotations
@@ -47,10 +44,7 @@ Group = tuple[ObservedDisruption, ...]
 
 @dataclass(frozen=True)
 class ObservedRequest:
-    """One request that is sent repeatedly to one service.
-
-    `needs` are the services that this service depends on, directly or indirectly.
-    """
+    """One request to one service. `needs` are the services that it depends on, directly or indirectly."""
 
     row: Row
     probe: Probe
@@ -83,7 +77,6 @@ def with_policy(history: History, policy: Profile) -> History:
 
 
 def period_of(disruption: ObservedDisruption) -> Interval:
-    """Return the time in which a disruption may affect requests."""
     return Interval(disruption.start - disruption.lead_s - 1.0, disruption.end + SETTLE_S)
 
 
@@ -116,16 +109,13 @@ def results(history: History) -> list[Result]:
 
 
 def _severity(result: Result) -> tuple[bool, bool, float]:
-    """Return a sort key by which failed results rank above unknown ones, and longer outages above shorter ones."""
     return result.verdict is FAIL, result.verdict is UNKNOWN, max(request.affected_s for request in result.targets)
 
 
 def _disruption(history: History, group: Group, windows: Mapping[str, Sequence[Window]]) -> Result:
-    """Return the judged result for one disruption, or for a `group` of disruptions that caused outages together.
+    """Judge one disruption, or a `group` that caused outages together. `windows` has those outages by probe name.
 
-    `windows` has the outages that the group caused, by the name of the probe. Each of these probes is judged against
-    its service's limit for the matching scenario of the failure matrix, such as a drain. The result's `hit` lists only
-    the services for which the disruption counts as a complete test of that scenario.
+    The result's `hit` lists only the services for which the disruption counts as a complete test of its scenario.
     """
     observation: DuringSection = history.section
     first = group[0]
@@ -187,7 +177,6 @@ def _disruption(history: History, group: Group, windows: Mapping[str, Sequence[W
 
 
 def _remainder(history: History, windows: Mapping[str, Sequence[Window]]) -> Result:
-    """Return the result with the outages that have no known cause, and with the checks of the whole observation."""
     period = Interval(history.times.started, history.times.ended)
     request_results = []
     for request in history.section.requests:
@@ -195,7 +184,6 @@ def _remainder(history: History, windows: Mapping[str, Sequence[Window]]) -> Res
         unexplained = windows[request.probe.name]
         request_result = _request_result(history, request, unexplained, period, period.start, limit, whole=True)
         samples = POD_SAMPLES_FILE if request.inside else SAMPLES_FILE
-        # Keep the timeline only for a request that has such an outage.
         request_results.append(
             replace(request_result, samples=samples, timeline=request_result.timeline if unexplained else [])
         )
@@ -218,7 +206,6 @@ def _remainder(history: History, windows: Mapping[str, Sequence[Window]]) -> Res
 
 
 def _other_windows(series: OutageSeries, own: Sequence[Window]) -> list[Window]:
-    """Return the outages of `series` that are not among `own`."""
     starts = {window.start for window in own}
     return [window for window in series.windows if window.start not in starts]
 
@@ -235,8 +222,7 @@ def _request_result(
 ) -> RequestResult:
     """Judge the outages `windows` of one observed request during `period` against `limit`.
 
-    The result's timeline counts from the time `zero`. `whole` says that the period is the entire observation. If data
-    of the period had to be dropped, a result that would not fail becomes unknown.
+    The result's timeline counts from the time `zero`. `whole` says that the period is the entire observation.
     """
     series: OutageSeries = history.section.series[request.probe.name]
     buckets = series.timeline(period, zero, _other_windows(series, windows))
@@ -279,7 +265,6 @@ def observed_limit(
 
 
 def _judged(result: Result) -> Result:
-    """Return `result` with the verdict that follows from its requests and checks."""
     # For an injected fault, a request without a limit is only informational. Here the user has chosen the service, so
     # an unknown verdict on it still counts.
     unlimited = [request for request in result.targets if request.budget_s is None and request.requests]

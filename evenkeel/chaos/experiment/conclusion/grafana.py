@@ -24,20 +24,17 @@ CHECK_NAME = "grafana-annotation"
 
 
 def annotate_run(settings: Settings, profile: Profile, result: Result) -> Check | None:
-    """Annotate the fault in the run's Grafana, and return the outcome. Return None if the run has no Grafana."""
     config = profile.grafana.with_url(settings.grafana_url)
     return annotate(config, result, settings.open_cluster()) if config.url else None
 
 
 def annotate_and_report(settings: Settings, result: Result) -> None:
-    """Annotate the fault of a final result in Grafana, and show any error as a progress message."""
     note = annotate_run(settings, settings.load_profile(), result)
     if note is not None and note.verdict is not PASS:
         progress.report(f"{note.name}: {note.message}")
 
 
 def annotate(config: MonitoringServer, result: Result, cluster: ClusterAccess | None = None) -> Check | None:
-    """Post an annotation for the result's fault. Return a check with the outcome, or None if nothing was injected."""
     if result.injected is None:
         return None
     failure = _post(config, cluster, annotation_body(result))
@@ -47,11 +44,6 @@ def annotate(config: MonitoringServer, result: Result, cluster: ClusterAccess | 
 
 
 def annotation_body(result: Result) -> dict[str, object]:
-    """Return the body of the request that creates the annotation.
-
-    The annotation starts at the injection. It ends at the recovery, or without one at the rollback, or without one at
-    the end of the experiment.
-    """
     assert result.injected is not None
     end = result.healthy or result.healed or result.finished or result.injected
     return {

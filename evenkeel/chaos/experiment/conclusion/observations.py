@@ -10,10 +10,6 @@ from evenkeel.kube.clusters.cluster import ClusterError
 
 
 def fault_checks(run: ExperimentRun) -> list[Check]:
-    """Return the results of the fault's own checks.
-
-    If the observer's polling had gaps, a check that passed becomes unknown. A failed check stays failed.
-    """
     return [result for check in by_type(run.fault.checks, During) for result in _evaluate(run, check)]
 
 

@@ -17,7 +17,6 @@ from evenkeel.chaos.result import NOT_APPLICABLE, Check
 
 
 def add(history: History, clients: Clients) -> History:
-    """Return the history of an injected fault with the stopped `clients`, and with the checks that read the cluster."""
     run = clients.run
     lapse = access.describe_lapse(run.context.rest, run.times.injected)
     cut_short = history.cut_short or bool(lapse)  # a step of the recovery may have happened in the lapse
@@ -59,7 +58,6 @@ def add(history: History, clients: Clients) -> History:
 
 
 def recording_problems(prober: Prober, recording: ProbeRecording) -> list[str]:
-    """Return the reasons why the recording may be incomplete for all probes."""
     if prober.ended_early:
         return [f"the prober process exited before the experiment ended: {prober.ended_early}"]
     if recording.suspended_s is None:

@@ -38,18 +38,12 @@ class NoBaselineError(Exception):
 
 @dataclass(frozen=True)
 class Baseline:
-    """Finds the baseline in the samples of `prober` and of the probe pods."""
-
     prober: Prober | None
     pods: Callable[[], Sequence[ProbePod]]
     max_age_s: float  # the newest sample of each probe may be at most this old
 
     def wait(self, length_s: float, timeout_s: float) -> float:
-        """Wait until no probe has failed for `length_s` seconds, and return the monotonic time since which none has.
-
-        Raises:
-            NoBaselineError: That did not happen within `timeout_s` seconds, or the prober ended.
-        """
+        """Wait until no probe has failed for `length_s`, and return since when none has. Raises `NoBaselineError`."""
         for _ in attempts(timeout_s, POLL_S):
             if self.prober is not None and self.prober.ended_early:
                 raise NoBaselineError(
@@ -64,9 +58,8 @@ class Baseline:
         )
 
     def current(self) -> Interval | None:
-        """Return the latest interval in which all probes succeeded.
-
-        Return None if a probe is failing or has no result, or if its newest result is older than `max_age_s`.
+        """Return the latest interval in which all probes succeeded, or None if one is failing or has no
+        recent result.
         """
         outside = [] if self.prober is None else [self.prober.recording()]
         intervals = [
@@ -82,7 +75,6 @@ class Baseline:
         return Interval(since, until) if clock.now() - until <= self.max_age_s else None
 
     def _explanation(self) -> str:
-        """Describe which probes failed, with advice if a NetworkPolicy may be the cause."""
         details = [] if self.prober is None else _failing(self.prober.recording())
         advice = ""
         for pod in self.pods():
@@ -94,7 +86,6 @@ class Baseline:
 
 
 def _network_advice(pod: ProbePod) -> str:
-    """Return a sentence about NetworkPolicies if they may block this probe pod, or else an empty string."""
     namespace = pod.placement.namespace
     with suppress(RestError):
         if pod.blocked_servers(obstacles := pod.obstacles()):
@@ -108,14 +99,12 @@ def _never_responded(samples: Sequence[Sample]) -> bool:
 
 
 def _failing(recording: ProbeRecording) -> list[str]:
-    """Return a description of each probe in `recording` whose probes failed or can't be evaluated."""
     return [
         f"{name} {failures}" for name, samples in recording.samples.items() if (failures := _describe_failures(samples))
     ]
 
 
 def _describe_failures(samples: Sequence[Sample]) -> str:
-    """Describe how many probes failed and the most frequent reason, or else why probes can't be evaluated."""
     if refused := throttled(samples):
         return f"{len(refused)} of {len(samples)} {ERRORS[ProbeOutcome.THROTTLED]}: {RATE_ADVICE}"
     if failed := Counter(sample.error for sample in conclusive(samples) if sample.error):

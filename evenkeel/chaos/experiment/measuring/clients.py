@@ -106,18 +106,16 @@ class Clients:
         self.objectives = own_traffic.await_objectives(run)
 
     def stop(self) -> None:
-        """Stop all clients."""
         self._stack.close()
 
     @property
     def prober(self) -> Prober:
-        """The prober on this machine, once it has started."""
         assert self.probes.prober is not None
         return self.probes.prober
 
     def await_baseline(self) -> None:
         """Wait for a baseline, unless no probe has failed since the last one. Raises `NoBaselineError`."""
-        # A probe is recorded when it ends, so the newest of a slow probe is as old as its response time.
+        # A request is recorded when it ends, so the newest sample of a slow probe is as old as its response time.
         probes = (*self.probes.inside, *self.plan.defined.outside)
         slowest_s = max((probe.timeout_s for probe in probes if probe.kind != LONG_TIMEOUT), default=0)
         finder = Baseline(self.prober, lambda: self.probes.pods, max(baseline.MAX_SAMPLE_AGE_S, slowest_s))
@@ -126,7 +124,6 @@ class Clients:
             self.steady_since = finder.wait(self.run.experiment.baseline_s, baseline.TIMEOUT_S)
 
     def sent(self) -> list[Sent]:
-        """Return every probe with its samples, and the rejected `GET /` requests."""
         recordings = [pod.recording() for pod in self.probes.pods]
         with suppress(OSError, SamplesError):  # the verdict reports these
             recordings += [self.probes.prober.recording()] if self.probes.prober else []

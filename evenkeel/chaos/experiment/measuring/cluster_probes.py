@@ -1,4 +1,4 @@
-"""The requests to the API server and to the reference probe, which are sent during every experiment."""
+"""The probes of the API server and the reference probe, which run during every experiment."""
 
 from __future__ import annotations
 
@@ -10,16 +10,14 @@ from evenkeel.chaos.history.probe import REFERENCE, Probe
 from evenkeel.chaos.safety.run_namespace import CONFIG_MAPS_PATH, RUN_LABEL
 from evenkeel.kube.rest import resource_path
 
-LIGHT_API_PROBE_INTERVAL_S = 0.4  # where the control plane is not the subject, probes must not slow its reaction
+LIGHT_API_PROBE_INTERVAL_S = 0.4  # unless the control plane is under test, probes must not slow its reaction
 API_READ_PROBE_PATH = "/api/v1/namespaces/kube-system?resourceVersion=0"
 EMPTY_LIST_QUERY = "?resourceVersion=0&fieldSelector=metadata.name%3Devenkeel"  # an empty list, from the cache
 
 
 def probes(run: ExperimentRun) -> list[Probe]:
-    """Return the requests. Each write probe creates a ConfigMap with a unique key.
-
-    Reads are served from the API server's cache, like those of controllers and kubelets, so they do not need etcd. New
-    and reused connections are separate probes.
+    """Reads are served from the API server's cache, like those of controllers and kubelets, so they do not
+    need etcd.
     """
     context = run.context
     external_urls = context.cluster.external_urls()
@@ -50,7 +48,6 @@ def probes(run: ExperimentRun) -> list[Probe]:
 
 
 def _write_body(run: str) -> str:
-    """Return the JSON of the ConfigMap that a write probe creates. The prober fills in `{seq}`."""
     body = {
         "apiVersion": "v1",
         "kind": "ConfigMap",

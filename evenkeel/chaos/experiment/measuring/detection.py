@@ -16,7 +16,6 @@ from evenkeel.chaos.faults.fault_checks import Stage, audited_controls
 
 
 def read_baselines(run: ExperimentRun) -> dict[str, ControlBaseline]:
-    """Return what each control finds without the fault."""
     return {
         control: live_controls.read_baseline(run.context.cluster, run.profile, control)
         for stage in (Stage.BEFORE_EFFECT, Stage.IN_EFFECT)

@@ -27,9 +27,7 @@ States = Mapping[str, PodState]
 def finish(run: ExperimentRun) -> EdgeEvents | None:
     """Return what the packet filters did. If they dropped all packets, also reset the edges' connections.
 
-    Raises:
-        ClusterError: The API server or a node did not respond.
-        GuardError: The watchdog is gone.
+    Raises `ClusterError` or `GuardError`.
     """
     victim = run.victim
     if not victim.edges or run.cut_short or run.times.proven == NEVER:
@@ -50,14 +48,9 @@ def finish(run: ExperimentRun) -> EdgeEvents | None:
 
 
 def await_reconnections(run: ExperimentRun, events: EdgeEvents) -> None:
-    """Wait until each caller is seen to use its dependency again, and record which pods restarted or were replaced.
+    """Record in `events` whether each caller has reconnected, restarted or been replaced. Raises `ClusterError`.
 
-    This updates `events`. A caller has reconnected once it has a socket to the
-    dependency that it did not have before the rollback. Its probes can't show that, because those of a caller with a
-    fallback succeed even if it never connects again.
-
-    Raises:
-        ClusterError: The API server or a node did not respond.
+    Only a new socket shows a reconnection: the probes of a caller with a fallback succeed even without one.
     """
     observed = list(zip(events.edges, events.observations, strict=True))
     became_healthy = run.times.healthy < NEVER
@@ -79,7 +72,6 @@ def await_reconnections(run: ExperimentRun, events: EdgeEvents) -> None:
 
 
 def _observe(run: ExperimentRun, number: int, before: States, after: States) -> EdgeObservation:
-    """Return what happened on the edge with the index `number`, from its pods' states before and after the reset."""
     edge = run.victim.edges[number]
     blocked = edge.impairment is Impairment.BLOCK
     survivors = _sockets(edge, before, established=True) & _sockets(edge, after, established=True)
@@ -93,7 +85,6 @@ def _observe(run: ExperimentRun, number: int, before: States, after: States) -> 
 
 
 def _connections(edge: ResolvedEdge, states: States) -> Iterator[tuple[str, Connection]]:
-    """Yield the pod UID and the connection for each connection of the caller's pods."""
     for pod in edge.pods:
         if pod.uid in states:
             yield from ((pod.uid, connection) for connection in states[pod.uid].connections)

@@ -15,7 +15,6 @@ from evenkeel.kube.clusters.cluster import ClusterError
 
 
 def of_restarts(run: ExperimentRun) -> None:
-    """Check that only the expected control-plane pods have restarted."""
     observer = run.observer
     for check in by_type(run.fault.checks, NoOtherRestarts):
         expected, polls = set(check.expected_pods(run.victim)), observer.poll_history(STATIC_PODS)
@@ -23,7 +22,6 @@ def of_restarts(run: ExperimentRun) -> None:
 
 
 def read_api_writes(run: ExperimentRun, prober: Prober) -> ApiWrites | None:
-    """Read back what the stopped `prober` has written to the API."""
     try:
         samples = prober.recording().samples
     except (OSError, SamplesError) as error:

@@ -57,13 +57,10 @@ def verify_recovery(run: ExperimentRun, *, next_fault: float = NEVER, max_wait_s
 def read(
     run: ExperimentRun, *, probed_until: float = NEVER, next_fault: float = NEVER, max_wait_s: float = MAX_SCRAPE_WAIT_S
 ) -> Metrics | NoMetrics | None:
-    """Return Prometheus' series from before a fault until after its recovery.
+    """Return Prometheus' series from before a fault until after its recovery, or None if no Prometheus is known.
 
-    Return `NoMetrics` with a reason if the series can't be read or trusted, and None if no Prometheus is known.
-
-    `probed_until` is the monotonic time at which the requests ended. The series end at the monotonic time `next_fault`,
-    if another fault has followed. Otherwise, this waits up to `max_wait_s` seconds for further scrapes. A signal ends
-    that wait, and sets `run.interrupted`.
+    `probed_until` is when the requests ended. The series end at `next_fault` if another fault has followed. Otherwise
+    this waits up to `max_wait_s` for further scrapes. A signal ends that wait, and sets `run.interrupted`.
     """
     address = ""
     try:
@@ -90,14 +87,10 @@ def read(
 def _await_recovery(
     prometheus: Prometheus, run: ExperimentRun, probed_until: float, next_fault: float, max_wait_s: float
 ) -> Metrics:
-    """Query Prometheus two scrapes after the recovery, and return the series of the experiment.
+    """Query Prometheus two scrapes after the recovery, and again for a limited time while it doesn't show that yet.
 
-    The queries are repeated for a limited time while samples are missing or don't show the recovery yet. Series that
-    still show no recovery are returned, unless another fault may explain them. If another fault has followed, at the
-    time `next_fault`, there are no retries.
-
-    Raises `UnusableMetricsError` if the series can't be trusted, for example because Prometheus monitors another
-    cluster or a clock has jumped.
+    Series that still show no recovery are returned, unless another fault may explain them. Raises
+    `UnusableMetricsError` if they can't be trusted, as when Prometheus monitors another cluster or a clock has jumped.
     """
     rules, context = run.profile.corroboration.errors, run.context
     started = clock.now()
@@ -160,7 +153,6 @@ def _reading_cluster(prometheus: Prometheus) -> Iterator[None]:
 def _read_targets(
     prometheus: Prometheus, run: ExperimentRun, apps: Collection[Application], period: QueryPeriod
 ) -> tuple[QueryPeriod, OwnSeries, HitNodes]:
-    """Return `period` with this cluster's `up` series, what selects its other series, and the nodes that were hit."""
     up = prometheus.samples(recovered.UP_METRIC, period.now, period.now - period.start)
     with _reading_cluster(prometheus):
         facts = _facts(run, apps)
@@ -196,7 +188,6 @@ def _hit_nodes(run: ExperimentRun, now: Sequence[Node]) -> HitNodes:
 
 
 def _replicas(context: ExperimentContext) -> Mapping[Application, int]:
-    """Return the desired replicas of each application that the fault hit, or else of the first application."""
     hit = [app for app in context.all_applications if app not in context.bystanders] or context.applications[:1]
     return {app: desired_replicas(context.about(app).workload()) for app in hit}
 
@@ -204,10 +195,7 @@ def _replicas(context: ExperimentContext) -> Mapping[Application, int]:
 def _period(
     run: ExperimentRun, offset: ClockOffset, probed_until: float, next_fault: float, lookback_s: float
 ) -> QueryPeriod:
-    """Return the times of the experiment on Prometheus' clock.
-
-    The period starts `lookback_s` seconds before the injection.
-    """
+    """Return the times of the experiment on Prometheus' clock."""
 
     def prometheus_time(monotonic: float) -> float:
         return run.clock.to_unix_time(monotonic) + offset.ahead_s
@@ -224,7 +212,6 @@ def _period(
 
 
 def _samples(prometheus: Prometheus, period: QueryPeriod, selector: str) -> list[Series]:
-    """Return the raw samples of `selector` during the period."""
     return _redacted(prometheus.samples(selector, period.now, period.now - period.start))
 
 
@@ -240,10 +227,6 @@ def _narrowed(rule: ErrorRatio, own: OwnSeries) -> ErrorRatio:
 def _ready_pods(
     prometheus: Prometheus, period: QueryPeriod, own: OwnSeries, app: Application, replicas: int
 ) -> ReadyPods:
-    """Return the series with the application's Ready pods.
-
-    They come from kube-state-metrics if it has them, and otherwise from the kubelets' probe metrics.
-    """
     if app.kind in ready_pods.KINDS:
         query = own.narrow(ready_pods.replicas_selector(app.namespace, app.name, app.kind))
         if series := own.without_copies(_samples(prometheus, period, query)):
@@ -258,9 +241,6 @@ def _error_counts(prometheus: Prometheus, period: QueryPeriod, rule: ErrorRatio)
 
     Failures are read as raw samples, because `increase()` misses the first occurrence of a status code, which is the
     usual case. The total has many series, so the server sums it.
-
-    `rule.all` selects the counters of all requests, and `rule.failed` those of the failed ones. The result has the
-    total since the injection, and the total of the last few scrapes in which requests were sent.
     """
 
     def requests(over_s: float, until: float) -> float | None:
@@ -288,9 +268,6 @@ def _could_match(prometheus: Prometheus, period: QueryPeriod, rule: ErrorRatio, 
     """Return whether the failure selector could match, because some series has all the labels that it tests.
 
     The label values are not compared, because no request may have failed yet.
-
-    Raises:
-        PrometheusError: The query failed, or the selector is invalid.
     """
     try:
         expression = parse_expression(rule.failed)

@@ -47,13 +47,11 @@ class ProbePlan(Struct, frozen=True):
 
     @property
     def probes(self) -> list[Probe]:
-        """Every request that may be sent."""
         defaults = (probe for each in self.defaults for probe in (*each.pages, *each.health_checks))
         return [*self.from_options, *self.defined.outside, *self.defined.inside, *defaults]
 
 
 def of_cluster(run: ExperimentRun) -> ProbePlan:
-    """Return the plan that sends nothing to an application."""
     return ProbePlan(run.client_limits)
 
 

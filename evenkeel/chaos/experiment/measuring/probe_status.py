@@ -21,13 +21,11 @@ logger = logging.getLogger("evenkeel.experiments")
 
 
 def have_recovered(clients: Clients) -> bool:
-    """Return whether all probes succeed steadily, except those that the fault stops by design."""
     # A probe pod that stops reporting during an outage has not seen the outage end.
     return not last_failures(_recordings(clients, or_stale=True), clients.run.fault.disruption.stopped_probes)
 
 
 def recovery_condition(clients: Clients) -> Callable[[], bool | None]:
-    """Return the condition until which a fault stays in place, for `Block.wait_for_recovery`."""
     run, recovered = clients.run, NEVER
 
     def holds() -> bool | None:
@@ -44,12 +42,10 @@ def recovery_condition(clients: Clients) -> Callable[[], bool | None]:
 
 
 def unsteady(clients: Clients) -> Mapping[str, float]:
-    """Return the probes that don't succeed steadily, with the time of their last failure."""
     return last_failures(_recordings(clients, or_stale=False))
 
 
 def last_api_failure(clients: Clients) -> float:
-    """Return the time of the last failed probe of the API, or negative infinity."""
     probed = (
         recording.samples[probe.name]
         for recording in _outside(clients)
@@ -86,7 +82,6 @@ def outage_over(clients: Clients, limit_s: float) -> str:
 
 
 def limited_calls(clients: Clients) -> Iterator[LimitedCalls]:
-    """Yield the calls of each probe and of each request of the locustfile, with their limits."""
     limits, recordings = clients.plan.limits, _recordings(clients, or_stale=True)
     for name, probe in {probe.name: probe for recording in recordings for probe in recording.probes}.items():
         calls = [sample for recording in recordings for sample in conclusive(recording.samples.get(name, ()))]
@@ -116,7 +111,6 @@ def _outside(clients: Clients) -> list[ProbeRecording]:
 
 
 def last_failures(recordings: Sequence[ProbeRecording], without: Collection[str] = ()) -> dict[str, float]:
-    """Return the last failure of each probe that has not recovered, except those of the kinds in `without`."""
     failures: dict[str, float] = {}
     for recording in recordings:
         for probe in recording.probes:
@@ -128,11 +122,7 @@ def last_failures(recordings: Sequence[ProbeRecording], without: Collection[str]
 
 
 def _steady(samples: Sequence[Sample]) -> bool:
-    """Return whether a probe's samples show a stable recovery.
-
-    The latest samples must all be successes. The probe also must not have started to fail more than once recently,
-    because after repeated failures a few successes in a row may be luck.
-    """
+    """After repeated failures a few successes in a row may be luck, so the probe may have relapsed only once lately."""
     recent = [sample for sample in samples if sample.scheduled > samples[-1].scheduled - EPISODE_GAP_S]
     relapses = sum(earlier.ok and not later.ok for earlier, later in pairwise(recent))
     return relapses <= 1 and all(sample.ok for sample in samples[-2 * SUCCESS_THRESHOLD :])

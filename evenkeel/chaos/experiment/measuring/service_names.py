@@ -50,7 +50,6 @@ def read(context: ExperimentContext, settings: Settings, profile: Profile) -> di
 
 
 def in_model(backends: Sequence[Backend], app: Application) -> dict[str, ServiceNames]:
-    """Return the names by which a tier can match each Service that leads to `app`, keyed by NAMESPACE/NAME."""
     return {
         "/".join(service.key): ServiceNames.of(backend)
         for backend in backends
@@ -60,7 +59,6 @@ def in_model(backends: Sequence[Backend], app: Application) -> dict[str, Service
 
 
 def _read_backends(settings: Settings, profile: Profile, namespace: str) -> Sequence[Backend]:
-    """Return the backends of the namespace from a model of the cluster, or none if the model can't be built."""
     try:
         return build_model(replace(settings, namespace=namespace).read_snapshot(), profile).cluster.backends
     except (ClusterError, Unreadable):  # a fault needs fewer permissions than the model does

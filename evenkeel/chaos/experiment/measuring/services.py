@@ -27,13 +27,12 @@ class UnmeasuredError(NotStartedError):
 
 
 def require_requests(run: ExperimentRun, probes: ProfileProbes, planned: Sequence[Probe]) -> None:
-    """Raise `UnmeasuredError` if the fault would hit an application to which none of the `planned` requests goes."""
     if all(probe.application != run.context.app for probe in planned):
         _refuse(run, probes, [])
 
 
 def require_responses(run: ExperimentRun, probes: ProfileProbes, sent: Sequence[Sent]) -> None:
-    """Raise `UnmeasuredError` if the responses of the target application so far could not show a fault's effect."""
+    """Raise `UnmeasuredError` if the first application's responses so far could not show a fault's effect."""
     app = run.context.applications[0]
     sent = _to(app, sent)
     if not served.can_measure(sent, accepted=_judge(run, app, sent).accepted):
@@ -41,11 +40,7 @@ def require_responses(run: ExperimentRun, probes: ProfileProbes, sent: Sequence[
 
 
 def _refuse(run: ExperimentRun, probes: ProfileProbes, sent: Sequence[Sent]) -> None:
-    """Raise `UnmeasuredError` if the fault hits the application and nothing else would measure it.
-
-    The application may also be measured by the user's traffic, writes or objectives, by probes of one of its callers,
-    or by the fault's own probes.
-    """
+    """Raise `UnmeasuredError` if the fault hits the application and nothing else would measure it."""
     context = run.context
     has_other_client = (
         run.settings.data_url or run.profile.objectives or locustfile.configured(run.settings, run.profile)
@@ -67,7 +62,7 @@ def _refuse(run: ExperimentRun, probes: ProfileProbes, sent: Sequence[Sent]) -> 
 
 
 def _is_measured_through_caller(run: ExperimentRun, probes: ProfileProbes) -> bool:
-    """Return whether the target has no Service, and the policy probes another application that `--app` names."""
+    """Return whether the application has no Service, and the policy probes another one that `--app` names."""
     context = run.context
     has_caller = any(
         probe.functional and probe.application != context.app for probe in (*probes.inside, *probes.outside)
@@ -80,8 +75,7 @@ def results(
 ) -> list[tuple[Application, ServiceResult]]:
     """Return each application with a result that says whether real requests to it were measured during the fault.
 
-    Besides the probes, the requests of the locustfile and the writes of `--data` can test the first application. If the
-    fault was not proven, no application counts as tested. Only the untested ones are then returned.
+    If the fault was not proven, no application counts as tested. Only the untested ones are then returned.
     """
     services = [(app, _judge(run, app, _to(app, sent))) for app in run.context.applications]
     if run.times.proven == NEVER:
@@ -100,7 +94,6 @@ def results(
 
 
 def _locust_requests(run: ExperimentRun, traffic: UserTraffic | None) -> list[str]:
-    """Return the names of the requests that the locustfile sent between the injection and the rollback's end."""
     if traffic is None:
         return []
     calls = traffic.history(run.times.started).between(run.times.injected, run.times.rollback_finished)
@@ -108,13 +101,11 @@ def _locust_requests(run: ExperimentRun, traffic: UserTraffic | None) -> list[st
 
 
 def _judge(run: ExperimentRun, app: Application, sent: Sequence[Sent]) -> ServiceResult:
-    """Return whether the requests in `sent` have tested `app`, and whether the policy accepts it as untested."""
     name = next((probe.service for probe, _ in sent if probe.service), f"{app.namespace}/{app.service or app.name}")
     accepted = run.profile.accepts_untested(name, f"{app.namespace}/{app.name}")
     return replace(served.judge(name, sent, run.context.internal_routes), accepted=accepted)
 
 
 def _to(app: Application, sent: Sequence[Sent]) -> list[Sent]:
-    """Return the requests in `sent` that went to `app`; for a custom resource, only those to its named Service."""
     own = [request for request in sent if request.probe.application == str(app)]
     return [request for request in own if not app.is_custom or request.probe.service.endswith(app.service)]

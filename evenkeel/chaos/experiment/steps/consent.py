@@ -32,7 +32,6 @@ class BlastRadius(msgspec.Struct, frozen=True):
     irreversible: list[Refusal] = []  # refusals that apply even with --accept-outage
 
     def describe(self) -> list[str]:
-        """Return one line for each service, or one that says why they are unknown."""
         if self.error:
             return [f"unknown services: {self.error}"]
         return [str(service) for service in self.services]
@@ -48,9 +47,8 @@ def blast_radius(
 ) -> BlastRadius:
     """Return the blast radius of `fault` on `victim`, combined with the faults of the other open blocks.
 
-    If the blast radius can't be determined, the result has `error` set. If the fault can't tell which pods it hits, all
-    pods that it might hit are checked for lasting damage. If the API can't be read, that check is impossible, so the
-    result has a refusal that even --accept-outage does not override (`irreversible`).
+    If the blast radius can't be determined, the result has `error` set. If the API can't be read, that check is
+    impossible, so the result has a refusal that even --accept-outage does not override (`irreversible`).
     """
     try:
         try:
@@ -81,12 +79,8 @@ def of_footprints(
 ) -> BlastRadius:
     """Return the blast radius of losing the pods in `footprints`, whether a fault or a repair deletes them.
 
-    A footprint describes pods that are hit at the same time. The result has the services that would lose their last
-    Ready pod, given the faults that are already in place. It refuses a deletion if the pod might not come back, or
-    would come back with another revision. On a cluster that is not disposable, it also refuses all that `irreversible`
-    does, given the policy's `disposable_data`.
-
-    Raises `RestError` if the pods can't be read.
+    A deletion is refused if the pod might not come back, or would come back with another revision. Raises `RestError`
+    if the pods can't be read.
     """
     others = context.other_faults.footprints if context.other_faults else ()
     confined = bool(context.cluster.confined_to)
@@ -117,7 +111,6 @@ def of_footprints(
 
 
 def _may_replace(footprints: Sequence[Footprint], pod: Pod) -> bool:
-    """Return whether a fault with these footprints may cause `pod` to be deleted and replaced."""
     footprints = [footprint for footprint in footprints if footprint.effect in irreversible.DELETIONS]
     # The pod of a DaemonSet stays on a drained or failed node, so only a fault on the pod itself replaces it.
     if pod.controller is not None and pod.controller.kind == "DaemonSet":

@@ -31,19 +31,10 @@ POLL_S = 0.2
 
 
 def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) -> list[Refusal]:
-    """Return the reasons not to inject the fault into `victim` now, or an empty list.
+    """Return the reasons not to inject the fault into `victim` now. Raises `RestError`.
 
-    The first of these rules that objects decides:
-
-    - Only the application's namespace, the run's namespace and those named in the policy may be disrupted, except by a
-      built-in fault on a disposable cluster.
-    - The fault must not risk lasting damage, such as erased data or a failed Job (`radius.irreversible`).
-    - A fault that is meant to test the application must hit one of its Ready pods.
-    - The fault's own safety checks must pass, and the user must have accepted the outage of each service in `radius`.
-      This rule is skipped for a fault that the policy lists under `disruption.beyond`.
-
-    Raises:
-        RestError: The cluster could not be read.
+    The first rule that objects decides. The policy's `disruption.beyond` skips only the last ones: the fault's own
+    safety checks, and the consent to an outage.
     """
     fault = run.fault
     context = run.context
@@ -71,7 +62,6 @@ def refusals(run: ExperimentRun, victim: Victim, radius: consent.BlastRadius) ->
 
 
 def misses(run: ExperimentRun, victim: Victim) -> list[Refusal]:
-    """Return a refusal if the fault is meant to test the application, and would hit none of its Ready pods."""
     context = run.context
     if run.experiment.variant not in run.fault.application_variants or selection.is_hit(context, victim):
         return []
@@ -82,16 +72,7 @@ def misses(run: ExperimentRun, victim: Victim) -> list[Refusal]:
 
 
 def prepare(run: ExperimentRun) -> None:
-    """Choose the victim and record its rollback.
-
-    This also saves any old revision that a rollout would prune, creates the objects that the fault needs (`setup`), and
-    connects to the victim's nodes.
-
-    Raises:
-        NoVictimError: The cluster has nothing that this fault could hit.
-        RefusedError: The victim must not be hit.
-        GuardError: The watchdog is gone.
-    """
+    """Choose the victim and record its rollback. Raises `NoVictimError`, `RefusedError` or `GuardError`."""
     fault = run.fault
     victim = selection.select(run.context, fault)
     _accept(run, victim)
@@ -157,7 +138,6 @@ def _accept(run: ExperimentRun, victim: Victim, *, is_recheck: bool = False) -> 
 
 
 def read_evidence(run: ExperimentRun) -> None:
-    """Read the state just before the injection, with which the proof and the recovery are compared."""
     fault = run.fault
     victim = run.victim
     if fault.requirements.capabilities or victim.kind == "Node":
@@ -245,7 +225,6 @@ def verify(run: ExperimentRun) -> None:
                 break
         except Exception as error:  # any request can fail in a disrupted cluster, so retry
             last_error = error
-        # Give up if a change by somebody else has made a verdict impossible.
         if run.is_invalidated:
             run.problems.append(f"{run.victim} was changed before the fault took effect")
             break

@@ -32,12 +32,7 @@ QUOTA_POLL_S = 15.0
 
 
 def workloads(run: ExperimentRun) -> dict[str, list[Field]]:
-    """Return the fields to watch for changes, keyed by the API path of their object.
-
-    The objects are the workloads under test and the workloads of the dependencies that the fault cuts them off from or
-    delays. Their Services and ConfigMaps are watched too, except for a custom resource or an application that the fault
-    does not target. An application that is known only by its pods has no workload object to watch.
-    """
+    """Return the fields to watch for changes, keyed by the API path of their object."""
     apps = list(run.context.applications)
     for edge in run.context.edges:
         if isinstance(edge.dependency, ServiceName):
@@ -110,7 +105,6 @@ def record_deleted_pods(run: ExperimentRun, runs: Sequence[ExperimentRun]) -> No
 
 
 def _record_deletions_in_rollout(run: ExperimentRun, context: ExperimentContext) -> None:
-    """Record interference if pods disappeared during a rollout, and neither the rollout nor a kubelet removed them."""
     states = run.observed.states(f"revisions/{context.app_name}")
     lost = revisions.lost_pods([state for at, state in states if at < run.times.rollback_started])
     # `lost` is empty if the rollout explains every removal. That rule does not hold for a rollout that the fault
@@ -171,7 +165,6 @@ def _yield_quota(run: ExperimentRun) -> None:
 
 
 def _lacks_quota(context: ExperimentContext) -> bool:
-    """Return whether the workload's controller can't create a pod because a ResourceQuota is exceeded."""
     workload = context.workload()
     pods = context.app_pods(workload.spec.selector)
     if not all(pod.ready for pod in pods):  # the controller may just be waiting for a pod that is starting or stopping
@@ -186,12 +179,7 @@ def _lacks_quota(context: ExperimentContext) -> bool:
 
 
 def _influence(run: ExperimentRun, change: OutsideChange) -> Influence:
-    """Return how a change by somebody else affects the verdict.
-
-    Scaling that the fault allows only delays the recovery. Before the rollback, a change invalidates the verdict if it
-    overwrites a field that the fault edited, or if it is an unexpected change to a workload that the fault hit. Any
-    other change only disturbs the run: it may explain a failure, but a pass still counts.
-    """
+    """A change invalidates the verdict only if it may precede the rollback and touches what the fault edited or hit."""
     if change.scaling in run.fault.allowed_scaling:
         return Influence.DELAYS
     # The change happened at some time between `change.after` and `change.before`.

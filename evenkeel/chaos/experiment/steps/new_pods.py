@@ -64,7 +64,6 @@ def pods_at_stake(run: ExperimentRun) -> float:
 def _pods_given_up(
     context: ExperimentContext, footprints: Iterable[Footprint]
 ) -> dict[Application, tuple[list[Pod], float]]:
-    """Return the Ready pods that the fault may end, by workload, and how many of them it ends at most."""
     found: dict[Application, tuple[list[Pod], float]] = {}
     for footprint in (footprint for footprint in footprints if footprint.effect in _ENDING):
         by_workload = defaultdict(list)

@@ -61,7 +61,6 @@ APPLICATION_PERMISSIONS = (
 """The permissions needed in each application's namespace, in addition to reading the application itself."""
 
 CLIENT_PERMISSIONS = (*allow("get list", "services", "", APP_NAMESPACE), *probe_pod.PERMISSIONS)
-"""The permissions needed to run probe pods inside the cluster."""
 
 NODE_POD_PERMISSIONS = (
     *allow("create delete get list", "pods", "", pod.NAMESPACE),
@@ -90,21 +89,9 @@ class MissingRightsError(NotStartedError):
 
 
 def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> ExperimentRun:
-    """Look up the objects that the user has named, and return a new `ExperimentRun` for `fault`.
+    """Look up the objects that the user has named. This only reads; `check` decides whether the fault may be injected.
 
-    This only reads from the cluster. Whether the fault may be injected is decided later, by `check`. Three settings
-    name objects, and a Service that stands for an application is replaced by the workload behind it:
-
-    - `--app` names the applications to measure.
-    - `--edge` names *edges*. An edge is the calls from a workload to one of its dependencies, such as `web=db`. Only
-      faults that disrupt such calls use it.
-    - `on` *aims* the fault: it names the pod, node, zone or workloads to hit. Without it, the fault chooses its victim.
-
-    Raises:
-        ClusterError: The cluster or the applications can't be read.
-        ProfileError: The profile is invalid.
-        ValueError: `--app` or `--edge` is malformed, `--app-rate` is out of range, or `on` names a kind of object that
-            this fault can't hit.
+    Raises `ClusterError`, `ProfileError`, or `ValueError` if `--app`, `--edge`, `--app-rate` or `on` is invalid.
     """
     selection.check_aim(experiment, fault, settings.on)
     if not MIN_PROBE_RATE <= settings.app_rate <= MAX_PROBE_RATE:
@@ -130,7 +117,7 @@ def open_run(experiment: Experiment, settings: Settings, fault: Fault) -> Experi
         external_url=settings.app_url or application_url(cluster),
         only_pods=fault.hits_only_pods,
     )
-    context.bystanders = _bystanders(context, fault)  # applications that are measured, but not hit
+    context.bystanders = _bystanders(context, fault)
     run = ExperimentRun(experiment, fault, settings, context, profile, Observer(context))
     run.aimed_at_control_plane = _is_aimed_at_control_plane(context, fault)
     return run
@@ -195,21 +182,10 @@ def require_permission(settings: Settings) -> None:
 
 
 def check(run: ExperimentRun) -> None:
-    """Raise an error unless the fault may be injected now.
+    """Raise `NotStartedError` unless the fault may be injected now.
 
-    These conditions are checked in order:
-
-    - A run that is confined to one namespace stays within it.
-    - The cluster has the capabilities that the fault needs, such as cutting a node's power.
-    - The user has permitted the disruption, the account has the API permissions, and the application exists.
-    - The safety lever is not pulled, and what dead runs have left is rolled back. A dry run only reads the lever.
-    - The fault applies to this cluster. If it does not, or a capability is missing, `run.not_applicable` says why.
-    - The policy's entries for the applications' namespaces match something.
-    - The nodes and control-plane pods that the fault needs are healthy, or become so in time.
-    - No stop condition in Prometheus, such as a firing alert, is met already.
-
-    Raises:
-        NotStartedError: The fault must not be injected, or does not apply to this cluster.
+    Except in a dry run, this also rolls back what dead runs have left. If the fault does not apply to this cluster,
+    `run.not_applicable` says why.
     """
     context = run.context
     cluster = context.cluster
@@ -275,11 +251,6 @@ def prepare_start(settings: Settings) -> None:
 
 
 def role_advice(context: ExperimentContext, fault: Fault) -> str:
-    """Return advice on how to get the permissions that a fault needs.
-
-    The advice names `evenkeel cluster role` if that command can generate the role. It can't for a patch, a Chaos
-    Toolkit file or a load test.
-    """
     if not catalogue.is_built_in(fault) or any(app.is_known_by_pods for app in context.applications):
         return preflight.ASK_FOR_PERMISSION
     command = role_command(
@@ -289,7 +260,6 @@ def role_advice(context: ExperimentContext, fault: Fault) -> str:
 
 
 def role_command(applications: Sequence[Application], namespace: str, *, nodes: bool) -> str:
-    """Return the command that prints the role for faults on `applications`, or on all of a `namespace`."""
     named = [app.argument for app in applications if app.is_custom or not namespace]
     named += [f"service/{app.namespace}/{app.service}" for app in applications if app.service and not namespace]
     options = [f"-n {namespace}"] if namespace else []
@@ -298,19 +268,16 @@ def role_command(applications: Sequence[Application], namespace: str, *, nodes: 
 
 
 def request_failed(run: ExperimentRun, error: RestError) -> NotStartedError:
-    """Return the `NotStartedError` for a failed request in preflight, with a hint if `-n` might avoid the error."""
     narrower = error.status == 403 and run.fault.requirements.namespaced and not run.context.cluster.confined_to
     hint = f". With rights in one namespace only, add -n {run.context.app_namespace}" if narrower else ""
     return NotStartedError(f"{error}{hint}")
 
 
 def needs_cluster(context: ExperimentContext, fault: Fault) -> bool:
-    """Return whether the fault needs cluster-wide access although the run is confined to a namespace."""
     return bool(context.cluster.confined_to) and not fault.requirements.namespaced
 
 
 def beyond_namespace(context: ExperimentContext, fault: Fault) -> str:
-    """Return why the experiment would leave the namespace that the run is confined to; empty if it would not."""
     if needs_cluster(context, fault):
         confined = f"this run is confined to {context.cluster.confined_to}"
         return f"refused: {confined}, and {fault.id} {NEEDS_CLUSTER}; leave out --namespace"
@@ -327,11 +294,7 @@ def _outside_namespace(applications: Sequence[Application], confined_to: str) ->
 
 
 def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
-    """Return all API permissions that an experiment with `fault` needs. Raises `RestError` if a request fails.
-
-    They cover Evenkeel's own namespace, the observation and the probes, the privileged pods through which some clusters
-    give access to nodes, and the fault itself.
-    """
+    """Return all API permissions that an experiment with `fault` needs. Raises `RestError` if a request fails."""
     of_fault = fault_permissions(fault.requirements.permissions, context.applications)
     # These variants of a rollout leave a working revision behind, which the rollback need not delete. They must not ask
     # for that permission, because the built-in role `edit` may only read ControllerRevisions.
@@ -353,7 +316,6 @@ def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
 def common_permissions(
     applications: Sequence[Application], *, has_clients: bool = True, confined_to: str = ""
 ) -> list[Permission]:
-    """Return the permissions that an experiment needs regardless of its fault."""
     needed = list(BASE_PERMISSIONS)
     for app in applications:
         per_application = (*APPLICATION_PERMISSIONS, *(CLIENT_PERMISSIONS if has_clients else ()))
@@ -366,11 +328,7 @@ def common_permissions(
 
 
 def not_permitted(settings: Settings, profile: Profile, cluster: Cluster) -> list[preflight.Refusal]:
-    """Return the refusals that apply if the user has not permitted disruption of exactly this cluster.
-
-    A cluster that is not disposable must be named with `--context` or in the policy. A context is also refused if
-    several kubeconfig files give it different servers.
-    """
+    """Return the refusals that apply if the user has not permitted disruption of exactly this cluster."""
     if cluster.context and len(kubeconfig.servers(cluster.kubeconfig, cluster.context)) > 1:
         observed = f"is ambiguous, because the files {cluster.kubeconfig} give it different servers"
         return [preflight.Refusal(f"context {cluster.context}", observed, "name one file with --kubeconfig")]
@@ -379,7 +337,6 @@ def not_permitted(settings: Settings, profile: Profile, cluster: Cluster) -> lis
 
 
 def _missing_application(rest: Rest, app: Application) -> list[preflight.Refusal]:
-    """Return a refusal if `app` does not exist. Its advice points out a StatefulSet or DaemonSet of that name."""
     if exists(rest, app):
         return []
     advice = f"name the application to probe with --app: {NAME_FORMATS}"
@@ -391,11 +348,7 @@ def _missing_application(rest: Rest, app: Application) -> list[preflight.Refusal
 
 
 def start_watchdog(run: ExperimentRun) -> None:
-    """Start the watchdog, which rolls back all changes if this process can't, and acquire the run's Lease.
-
-    Raises:
-        NotStartedError: That failed, another run is in progress, or the cluster is not healthy.
-    """
+    """Start the watchdog, and acquire the run's Lease. Raises `NotStartedError`, also for an unhealthy cluster."""
     cluster = run.context.cluster
     try:
         if run.session is None:  # a nested block uses the session of the enclosing block
@@ -419,16 +372,12 @@ def require_health(run: ExperimentRun) -> None:
 
 
 def application_url(cluster: Cluster) -> str:
-    """Return the external URL of the provider's reference application, or an empty string if it has none."""
     app = cluster.external_urls().app
     return f"{app}{REFERENCE_APP_PATH}" if app else ""
 
 
 def start_observer(run: ExperimentRun) -> None:
-    """Start polling the cluster, and wait for the first state, with which later states are compared.
-
-    Raises `RestError` if the cluster can't be read.
-    """
+    """Start polling, and wait for the first state, with which later ones are compared. Raises `RestError`."""
     # The control plane's Leases and pods are polled less often (`light`) unless the experiment judges them.
     follows_leaders = run.tests_control_plane or by_type(run.fault.checks, SingleLeader)
     selector = run.context.workload().spec.selector if run.context.applications else None

@@ -112,11 +112,7 @@ def take_ending(run: ExperimentRun, ending: Ending) -> None:
 
 
 def roll_back(run: ExperimentRun) -> None:
-    """Roll the fault back, unless no victim was chosen or it is already rolled back.
-
-    Raises:
-        RollbackFailedError: The rollback did not succeed within `ROLLBACK_TIMEOUT_S`.
-    """
+    """Roll the fault back, unless that is done or no victim was chosen. Raises `RollbackFailedError`."""
     if run.victim is NO_VICTIM or run.times.rollback_finished < NEVER:
         return
     run.injection.retries.stop()
@@ -194,7 +190,6 @@ def wait_healthy(
 
 
 def _late(unsteady: Mapping[str, float], api_failed: float, deadline: float) -> list[str]:
-    """Describe what has failed after the `deadline`, or has had enough time since then to become steady."""
     is_overdue = clock.now() > deadline + EPISODE_GAP_S + HEALTH_POLL_S
     if late := [name for name, failed in unsteady.items() if failed > deadline or is_overdue]:
         return [f"probes still fail: {join_truncated(late)}"]
@@ -214,10 +209,6 @@ def note_ended_effects(runs: Sequence[ExperimentRun]) -> None:
 
 
 def _has_settled(run: ExperimentRun, context: ExperimentContext) -> bool:
-    """Return whether the application has recovered from the fault of `run`.
-
-    It must have all its pods. Each pod must be Ready, unless it was hit by another fault and not by this one.
-    """
     workload = context.workload()
     pods = context.app_pods(workload.spec.selector)
     unready = [pod for pod in pods if not pod.ready]
@@ -262,7 +253,6 @@ def _await_shutdowns(run: ExperimentRun) -> None:
         names = [pod.name for pod in pods if pod.metadata.uid not in run.injection.already_terminating]
         if not names:
             return
-        # Report the wait only once.
         if not problem:
             progress.report(f"waiting for terminating pods, for up to {timeout_s:.0f} s")
         problem = f"{join_truncated(names)} still terminating; wait for that within the block, or shorten the shutdown"

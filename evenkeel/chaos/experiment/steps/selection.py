@@ -15,7 +15,6 @@ from evenkeel.chaos.safety.preflight import APP_NAMESPACE
 
 
 def check_aim(experiment: Experiment, fault: Fault, on: Aim | None) -> None:
-    """Raise `ValueError` if the fault can't be aimed at that kind of object."""
     if on is not None and type(on) not in fault.aims:
         forms = " or ".join(kind.syntax for kind in fault.aims if kind.syntax)
         advice = f"give `on` as {forms}" if forms else "it chooses its own victim, so leave out `on`"
@@ -23,11 +22,7 @@ def check_aim(experiment: Experiment, fault: Fault, on: Aim | None) -> None:
 
 
 def needs_application(fault: Fault, variant: str, on: Aim | None) -> bool:
-    """Return whether the fault needs an application even if nothing probes it.
-
-    It does if it acts in the application's namespace, is a user's own file, or is aimed (`on`) at pods or workloads. If
-    it is not aimed, it does unless its `variant` tests only the control plane.
-    """
+    """Return whether the fault needs an application even if nothing probes it."""
     namespaces = {permission.namespace for permission in fault.requirements.permissions}
     if APP_NAMESPACE in namespaces or not catalogue.is_built_in(fault):
         return True
@@ -37,11 +32,7 @@ def needs_application(fault: Fault, variant: str, on: Aim | None) -> bool:
 
 
 def select(context: ExperimentContext, fault: Fault) -> Victim:
-    """Return the victim for the context's variant. This only reads.
-
-    Raises:
-        ClusterError: There is no victim, or it is not the object that `context.on` names.
-    """
+    """Return the victim, without changing anything. Raises `ClusterError` if there is none that fits `context.on`."""
     if isinstance(context.on, NamedNode | NamedZone):
         _require_available(context, context.on)
     victim = fault.select(context, context.variant)
@@ -65,7 +56,6 @@ def require_labels(context: ExperimentContext, victim: Victim) -> None:
 
 
 def is_hit(context: ExperimentContext, victim: Victim) -> bool:
-    """Return whether the victim is the context's application, one of its Ready pods, or a node that runs one."""
     app = context.applications[0]
     if victim.kind in TEMPLATE_KINDS:
         # A victim of several workloads has only the first one's kind, so the kinds of the others come from `on`.
@@ -79,7 +69,6 @@ def is_hit(context: ExperimentContext, victim: Victim) -> bool:
 
 
 def _require_available(context: ExperimentContext, on: NamedNode | NamedZone) -> None:
-    """Raise `NoVictimError` if the named node or zone does not exist, or if another block's fault has hit it."""
     nodes = set(on.nodes(context.cluster))
     if not context.cluster.confined_to and nodes.isdisjoint(node.name for node in context.nodes()):
         raise NoVictimError(f"{on} does not exist; see `kubectl get nodes -L topology.kubernetes.io/zone`")
@@ -89,7 +78,6 @@ def _require_available(context: ExperimentContext, on: NamedNode | NamedZone) ->
 
 
 def _is_named(context: ExperimentContext, on: Aim, victim: Victim) -> bool:
-    """Return whether `victim` is exactly the object that `on` names."""
     if isinstance(on, NamedPod):
         return (victim.kind, victim.namespace, victim.names) == ("Pod", on.namespace, (on.name,))
     if isinstance(on, NamedWorkloads):
@@ -103,10 +91,8 @@ def _is_named(context: ExperimentContext, on: Aim, victim: Victim) -> bool:
 def hits_application(run: ExperimentRun, victim: Victim) -> bool:
     """Return whether a fault on `victim` disrupts the application under test.
 
-    It does if the victim has Ready pods of the application (`replicas`) or is in its namespace. It also does if the
-    experiment's variant is meant to test the application, even if it kills no pod, as when it stops the kubelet of the
-    application's node. That last rule does not apply to a node or zone that the test has named, which may have nothing
-    to do with the application.
+    A variant that is meant to test the application does so even if it kills no pod, unless the test has named a node or
+    zone, which may have nothing to do with the application.
     """
     is_place_named = isinstance(run.context.on, NamedNode | NamedZone)
     is_aimed_at_application = run.experiment.variant in run.fault.application_variants and not is_place_named

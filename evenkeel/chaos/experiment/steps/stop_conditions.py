@@ -14,10 +14,7 @@ from evenkeel.prometheus.client import PrometheusError
 
 
 def outage_limit_s(run: ExperimentRun) -> float:
-    """Return the length of an outage, in seconds, that stops a fault, or 0 if there is no limit.
-
-    If both the option and the policy set a limit, the lower one applies.
-    """
+    """Return the length of an outage, in seconds, that stops a fault, or 0 if there is no limit."""
     return min(filter(None, (run.settings.stop_after_outage, run.profile.stop.outage_s)), default=0)
 
 
@@ -67,11 +64,7 @@ def on_prometheus(run: ExperimentRun) -> list[StopCondition]:
 
 
 def require_clear(conditions: Iterable[StopCondition]) -> None:
-    """Evaluate `conditions` once, before the fault.
-
-    Raises:
-        RefusedError: A condition is met already, or cannot be evaluated.
-    """
+    """Raise `RefusedError` if a condition is met already before the fault, or can't be evaluated."""
     triggers = [trigger for condition in conditions if (trigger := evaluate(condition))]
     if triggers:
         advice = "resolve that, then run the fault again"

@@ -33,8 +33,6 @@ class Sustainer:
 
     Such a timer makes a node undo the fault by itself unless it is renewed. No renewal starts after the rollback has
     begun. The rollback does not wait for a renewal in flight, because that renewal will find no timer to renew.
-
-    A fault's `persistence` says how to check it. It is None for a single event, such as a kill, which needs no check.
     """
 
     def __init__(self, run: ExperimentRun) -> None:
@@ -44,7 +42,6 @@ class Sustainer:
         self._escapes: EscapeWatch | None = None
 
     def start(self) -> None:
-        """Begin to renew and check in the background."""
         run = self._run
         self._in_thread(self._sustain)
         if run.fault.persistence and run.fault.persistence.escapes:
@@ -73,7 +70,6 @@ class Sustainer:
         return self._run.times.rollback_started < NEVER or self._run.monitor.trigger is not None
 
     def _sustain(self) -> None:
-        """Renew the timers and check the fault periodically, until the rollback begins."""
         run = self._run
         while not (clock.wait(self._closed, RENEW_INTERVAL_S) or self._is_over()):
             try:
@@ -83,7 +79,6 @@ class Sustainer:
             self._check(final=False)
 
     def _watch(self, escapes: EscapeWatch) -> None:
-        """Poll for anything that escapes the fault, until the rollback begins."""
         while not (clock.wait(self._closed, ESCAPE_POLL_S) or self._is_over()):
             try:
                 escapes.poll()
@@ -91,7 +86,6 @@ class Sustainer:
                 logger.info("what escapes %s could not be read: %s", self._run.id, error)
 
     def _confirm(self) -> None:
-        """Record a problem if the fault has ended early, was escaped, or has had no effect."""
         run = self._run
         self._check(final=True)
         problem = ""
@@ -107,7 +101,6 @@ class Sustainer:
             run.problems.append(f"the fault on {run.victim} {problem}")
 
     def _escape(self) -> str:
-        """Describe what has escaped the fault, or return an empty string."""
         if self._escapes is None:
             return ""
         self._escapes.poll()
@@ -140,10 +133,8 @@ class Sustainer:
                 return reason
 
     def _check(self, *, final: bool) -> None:
-        """Record a problem if the fault has been absent for `ABSENCE_S` seconds before its rollback.
-
-        An error while reading the cluster is ignored, except in the `final` check just before the rollback. That check
-        retries, and records a problem if the cluster stays unreadable.
+        """Record a problem if the fault has been absent for `ABSENCE_S`. Only the `final` check minds an unreadable
+        cluster.
         """
         run = self._run
         persistence = run.fault.persistence
@@ -172,7 +163,6 @@ class Sustainer:
 
 
 def why_not_sustainable(run: ExperimentRun) -> str:
-    """Return why the prepared fault can't last as long as a caller's code, or an empty string."""
     persistence = run.fault.persistence
     if persistence is None or not persistence.ends_by_itself(run.context, run.victim):
         return ""

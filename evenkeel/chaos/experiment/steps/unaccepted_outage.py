@@ -45,5 +45,4 @@ def conditions(run: ExperimentRun, clients: Callable[[], Iterable[LimitedCalls]]
 
 
 def has_stopped(run: ExperimentRun) -> bool:
-    """Return whether this condition, and no other, has ended the fault."""
     return run.trigger is not None and run.trigger.condition == NAME
