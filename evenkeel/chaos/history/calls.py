@@ -1,4 +1,4 @@
-"""The calls that a client has made, with their outcomes. Times are seconds on the monotonic clock."""
+"""The calls that a client has made, with their outcomes."""
 
 from __future__ import annotations
 
@@ -32,7 +32,6 @@ class Call(Struct, frozen=True, gc=False):
 
     @property
     def ok(self) -> bool:
-        """Whether it succeeded."""
         return not self.error
 
 
@@ -51,20 +50,16 @@ class CallHistory(Struct, frozen=True):
 
     @classmethod
     def of(cls, calls: Iterable[Call]) -> CallHistory:
-        """Return the history that lasts from the first of `calls` to the last."""
         ordered = sorted(calls, key=lambda call: call.start)
         return cls(ordered, ordered[0].start, max(call.end for call in ordered)) if ordered else cls((), 0.0, 0.0)
 
     def between(self, start: float, end: float) -> list[Call]:
-        """Return the calls that were in flight at any time from `start` to `end`."""
         return [call for call in self.calls if call.end >= start and call.start <= end]
 
     def unmeasured_between(self, start: float, end: float) -> list[tuple[float, float]]:
-        """Return the periods of unmeasured calls that overlap that time."""
         return [(began, ended) for began, ended in self.unmeasured if ended >= start and began <= end]
 
     def is_complete(self, until: float) -> bool:
-        """Return whether the history reaches the time `until`, and every call that began before then has an outcome."""
         return self.end >= until and all(start >= until for start in self.in_flight)
 
 
@@ -74,7 +69,6 @@ def without_message(error: str) -> str:
 
 
 def by_name(calls: Iterable[Call]) -> dict[str, list[Call]]:
-    """Group calls by their name, keeping their order."""
     groups = defaultdict(list)
     for call in calls:
         groups[call.name].append(call)

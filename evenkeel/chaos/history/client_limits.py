@@ -38,7 +38,6 @@ class ClientLimits(Struct, frozen=True):
         return allowed_outage(policy, self.fault, ServiceClass(tier, probe.kind), intended=probe.kind in self.stopped)
 
     def of_traffic(self, policy: Profile, app: Application) -> OutageLimit:
-        """Return the limit of each request of the locustfile: the one set for that traffic, or else that of `app`."""
         override_s = policy.traffic.max_outage_s if self.max_outage_s is None else self.max_outage_s
         return self._of_application(policy, str(app), f"{app.namespace}/{app.service}", "app", override_s)
 

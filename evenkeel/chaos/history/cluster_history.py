@@ -1,8 +1,4 @@
-"""Records what happens to nodes and to the pods of some Services or workloads, by the monotonic clock.
-
-An episode is a period in which a node is cordoned or not Ready. A loss begins when a Ready pod stops being Ready, and
-is open until a pod becomes Ready in its place or none is needed. A time of `inf` means "not yet".
-"""
+"""Records what happens to nodes and to the pods of some Services or workloads. A time of `inf` means "not yet"."""
 
 from __future__ import annotations
 
@@ -35,14 +31,13 @@ class Seen(NamedTuple):
 
 
 class NodeState(NamedTuple):
-    """Whether a node is cordoned, or tainted for a drain, and whether it is Ready."""
+    """`cordoned` is also set for a node that is tainted for a drain."""
 
     cordoned: bool
     ready: bool
 
     @property
     def in_service(self) -> bool:
-        """Whether it is Ready and not cordoned."""
         return self.ready and not self.cordoned
 
     def __str__(self) -> str:
@@ -64,7 +59,7 @@ class NodeEpisode:
 
 @dataclass
 class PodLoss:
-    """A Ready pod of a Service that stopped being Ready."""
+    """A Ready pod that stopped being Ready. The loss is open until another is Ready in its place, or none is needed."""
 
     service: str
     uid: str
@@ -117,12 +112,10 @@ class ClusterHistory:
         return MAX_RECORDS in (len(self.episodes), len(self.losses))
 
     def unsettled(self) -> list[str]:
-        """Return the Services of which a pod is still starting or terminating."""
         pods = (pod for pod in self._pods.values() if pod.expected and not pod.ready)
         return sorted({service for pod in pods for service in pod.services})
 
     def set_nodes(self, nodes: Iterable[Node], seen: Seen) -> None:
-        """Record the differences to a list of all nodes."""
         current = {node.name: node for node in nodes}
         for name in self.nodes.keys() - current.keys():
             self.remove_node(name, seen)
@@ -130,10 +123,7 @@ class ClusterHistory:
             self.update_node(node, seen)
 
     def update_node(self, node: Node, seen: Seen) -> None:
-        """Record a node's state, and open or end its episode: the period in which it is cordoned or not Ready.
-
-        A node that joins the cluster is not Ready at first, which is no failure.
-        """
+        """A node that joins the cluster is not Ready at first, which is no failure."""
         cordoned = node.spec.unschedulable or any(taint.key in DRAIN_TAINTS for taint in node.spec.taints or ())
         before = self.nodes.get(node.name)
         if before == (cordoned, node.ready) or (before is None and not node.ready):
@@ -146,7 +136,6 @@ class ClusterHistory:
             episode.ended = episode.changed = seen.at
 
     def remove_node(self, name: str, seen: Seen) -> None:
-        """Record that a node was deleted."""
         if self.nodes.pop(name, None) is not None:
             self.news.append((seen.at, f"Node {name} is deleted"))
             episode = self._episode(name, seen, planned=False, down=True)
@@ -155,7 +144,6 @@ class ClusterHistory:
             del self._open_episodes[name]
 
     def _episode(self, node: str, seen: Seen, *, planned: bool, down: bool) -> NodeEpisode:
-        """Return the node's open episode after recording a change in it. An episode is opened if there is none."""
         if node not in self._open_episodes:
             self._open_episodes[node] = NodeEpisode(node, seen, planned, seen.at)
             self.episodes.append(self._open_episodes[node])
@@ -166,7 +154,6 @@ class ClusterHistory:
         return episode
 
     def set_pods(self, namespace: str, pods: Iterable[Pod], seen: Seen) -> None:
-        """Record the differences to a list of all pods of a namespace."""
         current = {pod.metadata.uid: pod for pod in pods}
         known = {uid for uid, pod in self._pods.items() if pod.name.startswith(f"{namespace}/")}
         for uid in known - current.keys():
@@ -176,17 +163,12 @@ class ClusterHistory:
         self._listed.add(namespace)
 
     def services_of(self, pod: Pod) -> tuple[str, ...]:
-        """Return the names of the Services or workloads to which a pod belongs."""
         return tuple(
             name for name, is_member in self._members.items() if name.startswith(f"{pod.namespace}/") and is_member(pod)
         )
 
     def update_pod(self, pod: Pod, seen: Seen, *, initial: bool = False) -> None:
-        """Record a pod's state. `initial` is for the state from before the observation.
-
-        A pod that has finished, or belongs to no observed Service or workload, counts as gone. A pod that is already
-        terminating when it is first seen is ignored.
-        """
+        """Record a pod's state. `initial` is for the state from before the observation."""
         uid = pod.metadata.uid
         before = self._pods.get(uid)
         if not (services := self.services_of(pod)):
@@ -227,10 +209,10 @@ class ClusterHistory:
                     loss.replaced = min(loss.replaced, seen.at)
 
     def _change(self, uid: str, before: _PodState | None, pod: _PodState, seen: Seen) -> None:
-        """Store the new state of a pod, and update the losses of its Services. `before` is None for a new pod.
+        """Store the new state of a pod, and update the losses of its Services.
 
-        A pod that stops being Ready starts a loss. A pod that becomes Ready ends its own loss if it has one, or else
-        the oldest open loss. It ends all open losses if no other pod of the Service is still starting.
+        A pod that becomes Ready ends its own loss, or else the oldest open one. It ends all open losses if no other pod
+        of the Service is still starting.
         """
         if pod == before:
             return
@@ -259,12 +241,10 @@ class ClusterHistory:
 
     @staticmethod
     def _may_change(loss: PodLoss, seen: Seen) -> bool:
-        """Return whether a loss is still open, or ended so recently that a replacement may yet be created."""
         ended = max(loss.replaced, loss.gone) if loss.deleted else loss.replaced
         return seen.since <= ended + RECREATION_S
 
     def _add_loss(self, service: str, uid: str, pod: _PodState, seen: Seen) -> None:
-        """Record that a Ready pod of a Service has stopped being Ready."""
         others = [other for other in self._pods.values() if service in other.services and not other.terminating]
         siblings = [other for other in others if other.owner == pod.owner]
         loss = PodLoss(
@@ -285,7 +265,6 @@ class ClusterHistory:
         self._recent.append(loss)
 
     def _is_starting(self, service: str) -> bool:
-        """Return whether the Service has a pod that is expected to become Ready, and is not Ready yet."""
         return any(
             service in pod.services and pod.expected and not pod.ready and not pod.terminating
             for pod in self._pods.values()

@@ -35,11 +35,9 @@ class WallClock(msgspec.Struct, frozen=True):
     offset_s: float = msgspec.field(default_factory=lambda: clock.unix_time() - clock.now())
 
     def to_unix_time(self, monotonic_s: float) -> float:
-        """Convert a monotonic time to Unix time."""
         return monotonic_s + self.offset_s
 
     def format_timestamp(self, monotonic_s: float) -> str:
-        """Format a monotonic time as a timestamp for run.json."""
         from evenkeel.chaos.result import timestamp  # the prober imports this module, and must start quickly
 
         return timestamp(self.to_unix_time(monotonic_s))

@@ -32,7 +32,7 @@ FORBIDDEN = 403
 
 
 class ReadGap(NamedTuple):
-    """A period in which a part of the cluster could not be read, in seconds on the monotonic clock."""
+    """A period in which a part of the cluster could not be read."""
 
     start: float
     length: float
@@ -54,8 +54,6 @@ class _Versioned(msgspec.Struct):
 
 @dataclass
 class _Collection(Generic[T]):
-    """One kind of object that is listed and watched, with the callbacks that pass its changes to the history."""
-
     name: str
     path: str
     kind: type[T]
@@ -70,7 +68,6 @@ class _Collection(Generic[T]):
 
     @property
     def problem(self) -> str:
-        """Why the history may be out of date now; empty if it is not."""
         return self.failure or ("slow response" if clock.now() - self.listing_since > SLOW_LIST_S else "")
 
 
@@ -116,14 +113,12 @@ class Follower:
 
     @property
     def is_current(self) -> bool:
-        """Whether the latest request for each part of the cluster has succeeded."""
         return not any(nodes.problem for nodes in self._nodes) and not any(pods.problem for pods in self._pods)
 
     def is_settled(self, since: float, ignoring: Iterable[str] = ()) -> bool:
-        """Return whether the pods have settled: none is starting or terminating, and none has changed lately.
+        """Return whether no pod is starting or terminating, and none has changed for `SETTLE_S` seconds after `since`.
 
-        `SETTLE_S` seconds must have passed since both the last change and the monotonic time `since`. The pods of the
-        Services or workloads in `ignoring` may be stuck while starting or terminating.
+        The pods of the Services or workloads in `ignoring` may be stuck.
         """
         with self.lock:
             is_quiet = clock.now() > max(since, self.history.pods_changed) + SETTLE_S
@@ -144,7 +139,6 @@ class Follower:
         threading.Thread(target=self._follow, args=(collection,), daemon=True).start()
 
     def _follow(self, collection: _Collection[T]) -> None:
-        """Watch a collection until `stop`, and list it again after any error. Poll it if the account may not watch."""
         may_watch = True
         while not self._stopped.is_set():
             watching = may_watch and bool(collection.version)
@@ -166,7 +160,6 @@ class Follower:
                 clock.wait(self._stopped, RETRY_S)
 
     def _list(self, collection: _Collection[T]) -> None:
-        """List all objects of a collection, and pass the list to the history, which records the differences."""
         requested = collection.listing_since = clock.now()
         kind = ObjectList[collection.kind]  # type: ignore[name-defined]
         listed = self._rest.get(collection.path, kind, timeout_s=LIST_TIMEOUT_S)
@@ -181,7 +174,6 @@ class Follower:
                 collection.fastest_list_s = min(collection.fastest_list_s, clock.now() - requested)
 
     def _watch(self, collection: _Collection[T]) -> None:
-        """Pass the events of one watch request to the history, until the request ends or its version has expired."""
         query: dict[str, str | int] = {
             "watch": "1",
             "resourceVersion": collection.version,
@@ -203,7 +195,6 @@ class Follower:
         collection.known_at = clock.now()
 
     def _close_gap(self, collection: _Collection[T]) -> None:
-        """Record a gap if the collection could not be read until now, and clear its error."""
         if problem := collection.problem:
             reason = f"{collection.name} could not be read ({problem})"
             self._gaps.append(ReadGap(collection.known_at, clock.now() - collection.known_at, reason))

@@ -51,7 +51,7 @@ class ClusterEvents(Struct, frozen=True, kw_only=True):
 
 
 class RecordedPod(Struct, frozen=True, kw_only=True):
-    """The probes from one pod in the cluster."""
+    """The samples from one probe pod."""
 
     node: str
     recording: ProbeRecording
@@ -61,7 +61,7 @@ class RecordedPod(Struct, frozen=True, kw_only=True):
 
 
 class RecordedProbes(Struct, frozen=True, kw_only=True):
-    """The probes from the start of the baseline until the probers were stopped."""
+    """The samples from the start of the baseline until the probers were stopped."""
 
     since: float = NEVER  # `NEVER` if the block had no probes, or ended before they were read
     until: float = NEVER
@@ -82,7 +82,6 @@ class SavedCalls(Struct, frozen=True):
 
     @classmethod
     def of(cls, history: CallHistory) -> SavedCalls:
-        """Return the saved form of one client's calls. Either all of the calls are probe samples, or none is."""
         probes = [
             replace(call, **{name: round(getattr(call, name), 4) for name in ("scheduled", "start", "duration_s")})
             for call in history.calls

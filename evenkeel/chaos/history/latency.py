@@ -16,7 +16,6 @@ def quantile(ordered: Sequence[float], share: float) -> float:
 
 
 def latency_quantiles(calls: Iterable[Call]) -> Quantiles:
-    """Return the median, 99th percentile and maximum latency of the successful calls, in seconds."""
     ordered = sorted(call.duration_s for call in calls if call.ok)
     if not ordered:
         return Quantiles()
@@ -24,7 +23,7 @@ def latency_quantiles(calls: Iterable[Call]) -> Quantiles:
 
 
 def timeline(calls: Iterable[Call], zero: float) -> list[Bucket]:
-    """Group the calls into buckets of `BUCKET_S` seconds from `zero` on the monotonic clock. Empty ones are omitted."""
+    """Group the calls into buckets of `BUCKET_S` seconds from `zero`. Empty ones are omitted."""
     buckets: dict[int, list[Call]] = defaultdict(list)
     for call in calls:
         buckets[math.floor((call.start - zero) / BUCKET_S)].append(call)

@@ -23,7 +23,7 @@ class Leadership(msgspec.Struct, frozen=True):
 class Election(msgspec.Struct, frozen=True, kw_only=True):
     """The state of a leader election Lease, at a poll or at some moment since the previous poll."""
 
-    at: float  # when it was polled, on the monotonic clock
+    at: float  # when it was polled
     name: str
     holder: str
     transitions: int
@@ -61,7 +61,7 @@ class ElectionPoller:
     def __init__(self, rest: Rest) -> None:
         self._rest = rest
         self._last: dict[str, Election] = {}
-        self._history_failures = 0  # consecutive failures to read a Lease's history
+        self._history_failures = 0
 
     def poll(self) -> list[Election]:
         """Return the states of all Leases since the last successful poll, oldest first for each Lease.
@@ -81,11 +81,7 @@ class ElectionPoller:
         return elections
 
     def _since_last(self, current: Election, last: Election | None) -> list[Election]:
-        """Return the states of a Lease after `last`, ending with `current`. Raises `RestError`.
-
-        The versions in between are fetched only after a takeover or a missed transition. If that fails permanently or
-        too often, only `current` is returned, marked as not complete.
-        """
+        """Return the states of a Lease after `last`, ending with `current`. Raises `RestError`."""
         if last is None:
             return [current]
         if current.version < last.version:
@@ -112,12 +108,7 @@ class ElectionPoller:
         return elections
 
     def _read_history(self, last: Election, current: Election) -> list[Election]:
-        """Return the versions of a Lease between two polls, from a watch or, if that ends too early, from etcd.
-
-        Raises:
-            _HistoryExpiredError: They are no longer stored.
-            RestError: The API server does not respond.
-        """
+        """Return the versions of a Lease between two polls. Raises `_HistoryExpiredError` or another `RestError`."""
         query: dict[str, str | int] = {
             "watch": "1",
             "fieldSelector": f"metadata.name={current.name}",

@@ -1,4 +1,4 @@
-"""Parses the records that loadtests/run_locustfile.py writes. Times are seconds on the monotonic clock."""
+"""Parses the records that loadtests/run_locustfile.py writes."""
 
 from __future__ import annotations
 
@@ -72,7 +72,6 @@ class LocustRecording(Struct):
     gaps: PathGaps = PathGaps()
 
     def add(self, line: bytes) -> None:
-        """Add one line of the file."""
         try:
             record = _decoder.decode(line)
         except msgspec.DecodeError:
@@ -103,18 +102,15 @@ class LocustRecording(Struct):
 
         A request that has taken longer than `timeout_s` is a failed one, whether or not it has ended.
         """
-        # `split` sets aside the requests that a slow or broken relay to the Service may have affected.
         return {name: self.gaps.split(requests)[0] for name, requests in self._sent(timeout_s).items()}
 
     def unmeasured(self, timeout_s: float) -> list[Period]:
-        """Return the periods whose requests don't count, because the relay to a Service was slow or broken."""
         periods: list[Period] = []
         for period in sorted(period for sent in self._sent(timeout_s).values() for period in self.gaps.split(sent)[1]):
             add_period(periods, *period)
         return periods
 
     def _sent(self, timeout_s: float) -> dict[str, list[Request]]:
-        """Return the finished and the timed-out requests of the tasks, grouped by redacted name and sorted by start."""
         if not self.statuses:
             return {}
         status = self.statuses[-1]
@@ -132,18 +128,15 @@ class LocustRecording(Struct):
         return {name: sorted(requests, key=lambda request: request.start) for name, requests in named.items()}
 
     def awaits_response(self, sent_before: float, timeout_s: float) -> bool:
-        """Return whether a request that was sent before that time may still succeed or fail."""
         return self.until < sent_before or any(start < sent_before for start in self.in_flight(timeout_s))
 
     def in_flight(self, timeout_s: float) -> list[float]:
-        """Return the start of each request that has neither ended nor timed out."""
         if not self.statuses:
             return []
         status = self.statuses[-1]
         return [start for _, start in status.pending if status.at - start <= timeout_s]
 
     def user_problems(self, statuses: Sequence[Status], users: int, max_blocked_s: float) -> list[str]:
-        """Return how these `statuses` show that users have failed without reporting a failed request."""
         problems = []
         if (stopped := max((users - status.users for status in statuses), default=0)) > 0:
             problems.append(f"{stopped} of the users stopped")
@@ -153,7 +146,6 @@ class LocustRecording(Struct):
         return problems + [f"a task raised {text} ({count} ×)" for text, count in exceptions.most_common(3)]
 
     def redacted(self) -> LocustRecording:
-        """Return a copy without the requests of `on_start`, and without credentials in the names of the others."""
         public = cache(redact.message)
         statuses = [replace(old, pending=[(public(name), at) for name, at in old.pending]) for old in self.statuses]
         requests = [replace(request, name=public(request.name)) for request in self.requests if not request.in_on_start]
@@ -171,17 +163,14 @@ class LocustRun(Struct, frozen=True, kw_only=True):
 
 
 def is_cpu_bound(statuses: Sequence[Status]) -> bool:
-    """Return whether Locust used a whole core for most of the time."""
     return 2 * sum(status.cpu >= MAX_CPU_CORES for status in statuses) > len(statuses)
 
 
 def is_saturated(cpu: float, timer_lag_s: float) -> bool:
-    """Return whether Locust itself is the bottleneck, given its CPU use in cores and the lag of its timers."""
     return cpu >= MAX_CPU_CORES or timer_lag_s >= MAX_TIMER_LAG_S
 
 
 def saturated_fraction(statuses: Sequence[Status]) -> float:
-    """Return the fraction of the time in which Locust used a whole core or its timers were late."""
     saturated_s = sum(
         later.at - earlier.at for earlier, later in pairwise(statuses) if is_saturated(later.cpu, later.timer_lag_s)
     )

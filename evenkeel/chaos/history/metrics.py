@@ -25,11 +25,9 @@ class QueryPeriod(msgspec.Struct, frozen=True, kw_only=True):
     clock_error_s: float
 
     def recent_since(self, interval_s: float) -> float:
-        """Return the time after which a sample counts as current. This allows for late scrapes on a busy machine."""
         return self.now - RECENT_SCRAPES * interval_s - self.clock_error_s
 
     def since(self, at: float) -> float:
-        """Return the seconds from the injection to `at`."""
         return round(at - self.injected, 3)
 
     def resolution(self, interval_s: float) -> float:
@@ -37,7 +35,6 @@ class QueryPeriod(msgspec.Struct, frozen=True, kw_only=True):
         return round(2 * interval_s + self.clock_error_s, 2)
 
     def format_time(self, at: float, interval_s: float) -> str:
-        """Format a time relative to the injection, such as "+3.2 s ± 2.0"."""
         return f"{self.since(at):+.1f} s ± {self.resolution(interval_s):.1f}"
 
     def statement(
@@ -73,8 +70,6 @@ class ReadyPods(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class ErrorCounts(msgspec.Struct, frozen=True, kw_only=True):
-    """The counters of an error ratio."""
-
     interval_s: float  # between two scrapes
     failed: Sequence[Series]
     has_labels: bool = True  # any series has the labels by which failures are selected
@@ -104,8 +99,6 @@ class Metrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):
 
 
 class NoMetrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):
-    """The reason why there are no usable metrics from Prometheus."""
-
     source: str
     reason: str
     responded: bool

@@ -27,7 +27,6 @@ _POOL_LABEL = re.compile(
 
 
 def same_pool(node: Node, other: Node) -> bool:
-    """Return whether two nodes have the same role and, by their labels, belong to the same node pool."""
     return node.role == other.role and _pool_labels(node) == _pool_labels(other)
 
 
@@ -51,7 +50,6 @@ def _taints(node: Node) -> set[tuple[str, str]]:
 
 
 def _can_replace(new: Node, old: Node) -> bool:
-    """Return whether `new` is in service, in the same pool as `old`, and has no taint that `old` lacked."""
     in_service = new.ready and not new.spec.unschedulable and not new.metadata.deletion_timestamp
     return in_service and same_pool(new, old) and _taints(new) <= _taints(old)
 
@@ -101,7 +99,6 @@ class VictimNodes:
     _terminated: list[str] | None = None
 
     def poll(self, context: ExperimentContext) -> list[str]:
-        """Read the nodes, and return a message for each missing one, or the error that prevented reading them."""
         if not self.victims:
             return []
         try:
@@ -113,7 +110,6 @@ class VictimNodes:
         return [check.message for check in self.checks() if check.verdict == FAIL]
 
     def checks(self) -> list[Check]:
-        """Return one check for each victim that had left the cluster at the last poll."""
         return [self._check(old, new) for old, new in self.lost]
 
     def _check(self, old: Node, new: Node | None) -> Check:

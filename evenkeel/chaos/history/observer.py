@@ -42,9 +42,7 @@ LIGHT_POLL_S = 2.0
 
 
 class Change(msgspec.Struct, frozen=True, kw_only=True):
-    """A timestamped state transition of a watched object."""
-
-    at: float  # the poll that first showed it, on the monotonic clock
+    at: float  # the poll that first showed it
     key: str = msgspec.field(
         name="subject"
     )  # "node/master-1", "lease/kube-scheduler", "endpoints/web", "pods/web", "static/POD"
@@ -53,8 +51,6 @@ class Change(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class AppPod(msgspec.Struct, frozen=True):
-    """The state of an application pod at one poll."""
-
     uid: str
     name: str
     node: str
@@ -63,8 +59,6 @@ class AppPod(msgspec.Struct, frozen=True):
 
 
 class StaticPod(msgspec.Struct, frozen=True):
-    """The state of a control-plane pod at one poll."""
-
     restarts: int
     ready: bool
 
@@ -98,17 +92,14 @@ class Observer:
 
     @property
     def changes(self) -> list[Change]:
-        """The state transitions observed so far, oldest first."""
         return sorted(self._changes, key=lambda change: change.at)
 
     @property
     def kinds(self) -> list[str]:
-        """The names of the pollers, one for each kind of object."""
         return list(self._histories)
 
     @property
     def until(self) -> float:
-        """The monotonic time at which polling stopped, or the current time while it continues."""
         return min(clock.now(), self._stopped)
 
     def poll_history(self, kind: str) -> PollHistory:
@@ -129,20 +120,17 @@ class Observer:
             thread.start()
 
     def wait_for_first_polls(self) -> None:
-        """Wait until each poller has read its objects once, or has failed to."""
         for _ in attempts(POLL_TIMEOUT_S * 3, every_s=0.02):
             if all(history.succeeded or history.failed for history in self._histories.values()):
                 return
 
     def stop(self) -> None:
-        """Stop polling, and wait for the threads to finish."""
         self._stopped = self.until
         self._stop.set()
         for thread in self._threads:
             thread.join(POLL_TIMEOUT_S * 3)
 
     def _poll_loop(self, poller: Poller) -> None:
-        """Call a poller until `stop`. Record each success or failure, and each change between two polls."""
         history = self._histories[poller.name]
         previous: dict[str, Any] = {}
         while not self._stop.is_set():
@@ -166,12 +154,6 @@ class Observer:
             clock.wait(self._stop, max(0.0, poller.every_s - (clock.now() - started)))
 
     def _default_pollers(self, selector: LabelSelector | None, light: bool) -> list[Poller]:
-        """Return the pollers that every experiment uses.
-
-        They read the cluster's Leases, nodes and control-plane pods, unless the run is confined to one namespace. If
-        there is an application, they also read the endpoints in its namespace, and its pods by `selector`. With
-        `light`, the Leases and the control-plane pods are read less often.
-        """
         context = self._context
         rest = self._context.rest
         nodes = CachedList(rest, "/api/v1/nodes", Node)
@@ -196,7 +178,6 @@ class Observer:
         return pollers
 
     def _leases(self) -> Mapping[str, Any]:
-        """Poll the Leases, and add all their versions to `elections`. Return only the current state of each."""
         elections = self._elections.poll()
         self.elections += elections
         return {
@@ -218,7 +199,6 @@ def _static_pods(pods: Iterable[Pod]) -> Mapping[str, Any]:
 
 
 def pod_states(pods: Iterable[Pod]) -> frozenset[AppPod]:
-    """Return the states of `pods` in a form that can be compared between polls."""
     return frozenset(AppPod(pod.metadata.uid, pod.name, pod.spec.node_name, pod.ready, pod.restarts) for pod in pods)
 
 
@@ -229,5 +209,4 @@ def pod_poller(context: ExperimentContext, namespace: str, selector: str) -> Pol
 
 
 def pod_poller_name(selector: str) -> str:
-    """Return the name of the poller that `pod_poller` creates for `selector`."""
     return f"pods-{selector}"

@@ -45,7 +45,7 @@ class OutsideChange(msgspec.Struct, frozen=True, kw_only=True):
     replicas: tuple[int, int] | None = None
     is_operated: bool = False  # the object has a controller of its own, which may just react to the fault
     path: str = ""
-    after: float = -inf  # it happened between these monotonic times
+    after: float = -inf  # it happened between these times
     before: float = inf
 
     def __str__(self) -> str:
@@ -62,7 +62,6 @@ class OutsideChange(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def scaling(self) -> Scaling | None:
-        """UP for any increase of replicas, DOWN if an autoscaler shrank a Deployment to two or more, or else None."""
         old, new = self.replicas or (0, 0)
         if new > old:
             return Scaling.UP
@@ -121,7 +120,6 @@ def between(old: Manifest, new: Manifest, watched: Collection[Field], *, was_wri
 
 
 def _write(entry: field_managers.Entry) -> tuple[Any, ...]:
-    """Return what identifies one write in `managedFields`: its manager, operation, subresource and time."""
     return tuple(map(entry.get, ("manager", "operation", "subresource", "time")))
 
 
@@ -138,7 +136,6 @@ class OwnWrites:
 
     @contextmanager
     def writing(self) -> Iterator[None]:
-        """Enclose an injection or a rollback."""
         self.until = inf
         try:
             yield
@@ -190,7 +187,6 @@ class ChangeWatcher:
             self.read()
 
     def _read(self, path: str) -> None:
-        """Read one object, and record what others have changed in it since the previous reading."""
         began = clock.now()
         new = self._rest.find(path, Manifest, timeout_s=POLL_TIMEOUT_S)
         previously_read, old = self._latest.pop(path, (began, {}))

@@ -1,8 +1,4 @@
-"""Sets aside the calls that tell nothing about an application, because the path to its address was slow or broken.
-
-The path is the relay that carries connections from a local address to a Service in the cluster. A cut is a period in
-which the relay ended connections.
-"""
+"""Sets aside the calls that tell nothing about an application, because the relay to its Service was slow or broken."""
 
 from __future__ import annotations
 
@@ -19,18 +15,16 @@ Period = tuple[float, float]
 
 
 class PathGaps(Struct, frozen=True):
-    """The periods in which the path did not work. The periods of each field are in order, and do not overlap."""
+    """The periods in which the path through the relay did not work. Those of each field are in order, and don't
+    overlap.
+    """
 
     delays: Sequence[Period] = ()
     cuts: Sequence[Period] = ()  # the path ended connections
     unseen_failures: Sequence[Period] = ()  # connections failed in a way that may look like a success
 
     def hides(self, call: Call) -> bool:
-        """Return whether the path may have decided the outcome or the duration of a call.
-
-        That is so for any call during a delay of more than `RESOLUTION_S`, and for a success while connections failed
-        unnoticed. It is so for a failure during a cut, or if delays took more than half of the call's duration.
-        """
+        """Return whether the path may have decided the outcome or the duration of a call."""
         delays = _during(self.delays, call)
         if any(end - start > RESOLUTION_S for start, end in delays):
             return True
@@ -40,7 +34,6 @@ class PathGaps(Struct, frozen=True):
         return delayed_s > call.duration_s / 2 or bool(_during(self.cuts, call))
 
     def was_cut_since(self, moment: float) -> bool:
-        """Return whether a connection that was open at that time may have been ended by the path."""
         return bool(self.cuts) and self.cuts[-1][1] >= moment
 
     def split(self, calls: Iterable[AnyCall]) -> tuple[list[AnyCall], list[Period]]:
@@ -72,7 +65,6 @@ class PathGaps(Struct, frozen=True):
 
 
 def describe(unmeasured: Sequence[Period]) -> str:
-    """Return why the calls of these periods do not count."""
     seconds = sum(end - start for start, end in unmeasured)
     return f"calls in {seconds:.1f} s do not count, because the relay to the Service was slow or interrupted"
 
@@ -86,6 +78,5 @@ def add_period(periods: list[Period], start: float, end: float) -> None:
 
 
 def _during(periods: Sequence[Period], call: Call) -> Sequence[Period]:
-    """Return those of the sorted `periods` that overlap a call."""
     first = bisect_left(periods, call.start, key=lambda period: period[1])
     return periods[first : bisect_left(periods, call.end, key=lambda period: period[0])]

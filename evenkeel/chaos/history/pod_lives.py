@@ -15,7 +15,7 @@ from evenkeel.kube.rest import Rest, RestError, resource_path
 
 @dataclass
 class PodLife:
-    """What was seen of one pod. Times are seconds on the monotonic clock, and infinite for what has not happened."""
+    """What was seen of one pod."""
 
     name: str
     uid: str = ""
@@ -31,7 +31,6 @@ class PodLife:
 
     @property
     def is_ready(self) -> bool:
-        """Whether it is Ready now."""
         return len(self.ready) > len(self.unready) and self.deleted == inf
 
 
@@ -44,11 +43,6 @@ class PodLives(ClusterHistory):
         self._restarts: dict[str, int] = {}
 
     def update_pod(self, pod: Pod, seen: Seen, *, initial: bool = False) -> None:
-        """Record a pod's state in its life and in the history. `initial` is for the state from before the observation.
-
-        A life begins when an unfinished pod of an observed Service or workload is first seen. Whatever happened before
-        the observation gets the time negative infinity.
-        """
         uid = pod.metadata.uid
         if uid not in self.lives and (services := self.services_of(pod)) and not pod.finished:
             is_probed = any(container.readiness_probe for container in pod.spec.containers or ())
@@ -63,7 +57,6 @@ class PodLives(ClusterHistory):
         super().remove_pod(uid, seen)
 
     def _update(self, life: PodLife, pod: Pod, at: float) -> None:
-        """Add to `life` what has changed in the pod by the time `at`: its deletion, exit, readiness or restarts."""
         containers = pod.status.container_statuses or ()
         if pod.metadata.deletion_timestamp:
             life.deleted = min(life.deleted, at)

@@ -68,6 +68,5 @@ def lines_by_shape(texts: Iterable[str]) -> dict[str, str]:
 
 
 def new_lines(texts: Iterable[str], usual_shapes: Collection[str] = ()) -> list[str]:
-    """Return the last few lines that have none of the usual shapes, redacted and truncated."""
     new = [line for shape, line in lines_by_shape(texts).items() if line and shape not in usual_shapes]
     return [redact.application_log(line)[:MAX_LINE_LENGTH] for line in new[-MAX_NEW_LINES:]]

@@ -18,25 +18,22 @@ times out after a second, and two or three in a row fail until another server is
 
 
 class PollHistory(msgspec.Struct, frozen=True, kw_only=True):
-    """The successful and failed polls of one kind of object. Times are on the monotonic clock, in ascending order."""
+    """The successful and failed polls of one kind of object, in ascending order of time."""
 
     kind: str  # "pods", "leases", or the name of a fault's own poller
-    succeeded: list[float] = []  # the times of successful polls
-    failed: list[tuple[float, str]] = []  # the times and errors of failed polls
+    succeeded: list[float] = []
+    failed: list[tuple[float, str]] = []
 
     def last_success(self, until: float) -> float | None:
-        """Return the time of the last successful poll up to `until`, or None if there was none."""
         index = bisect_right(self.succeeded, until)
         return self.succeeded[index - 1] if index else None
 
     def longest_gap(self, start: float, end: float) -> tuple[float, float]:
-        """Return the start and end of the longest period between `start` and `end` without a successful poll."""
         within = self.succeeded[bisect_left(self.succeeded, start) : bisect_right(self.succeeded, end)]
         points = [start, *within, end]
         return max(pairwise(points), key=lambda pair: pair[1] - pair[0])
 
     def describe_gap(self, start: float, end: float, allowed_s: float = MAX_POLL_GAP_S) -> str:
-        """Return why the period from `start` to `end` was not fully observed, or an empty string if it was."""
         if self.last_success(start) is None:
             return f"{self.kind} were not read before the injection{self.last_error_suffix(end)}"
         gap_start, gap_end = self.longest_gap(start, end)
@@ -48,6 +45,5 @@ class PollHistory(msgspec.Struct, frozen=True, kw_only=True):
         )
 
     def last_error_suffix(self, until: float = NEVER) -> str:
-        """Return " (last error: …)" for the last failed poll up to `until`, or an empty string if none failed."""
         errors = [error for at, error in self.failed if at <= until]
         return f" (last error: {errors[-1]})" if errors else ""

@@ -33,9 +33,9 @@ class Probe(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     api: bool = False  # the URL is on the API server, and is reached with `Config.api`
     identity: tuple[tuple[str, str], ...] = ()  # headers that may repeat; the prober takes them from `Config.api`
     body: str = ""
-    # `{seq}` in the body becomes the probe's number, so that every write has a key of its own
+    # `{seq}` in the body becomes the request's number, so that every write has a key of its own
     substitute_seq: bool = msgspec.field(default=True, name="numbered")
-    reuse: bool = False  # False: a new connection for every probe
+    reuse: bool = False  # False: a new connection for every request
     # The probe is one browser session, which returns the cookies that it is given, unless `headers` has a Cookie.
     # Only the in-cluster prober does this, and only for HTTP; the outside prober ignores the field.
     cookies: bool = False
@@ -69,18 +69,15 @@ class Probe(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     @property
     def protocol(self) -> str:
-        """Return the URL's scheme without TLS: http, grpc, tcp or dns."""
         scheme = urlsplit(self.url).scheme
         return {"https": "http", "grpcs": "grpc"}.get(scheme, scheme)
 
     @property
     def path(self) -> str:
-        """Return the URL's path, without the query."""
         return urlsplit(self.url).path or "/"
 
     @property
     def request(self) -> str:
-        """Return a short description of the request, without query, headers or body."""
         match self.protocol:
             case "tcp":
                 return "TCP request" if self.body else "TCP connect"

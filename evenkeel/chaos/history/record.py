@@ -12,15 +12,11 @@ from evenkeel.chaos.result import Check, RequestResult, Verdict
 
 
 class Decision(NamedTuple):
-    """A verdict and the reason for it."""
-
     verdict: Verdict
     reason: str
 
 
 class Stop(msgspec.Struct, frozen=True, kw_only=True):
-    """The stop condition that ended an experiment."""
-
     message: str
     met: bool  # False: it could not be evaluated
     since_injection_s: float | None  # None: it triggered before the injection

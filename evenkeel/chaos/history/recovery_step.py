@@ -8,7 +8,7 @@ import msgspec
 
 
 class RecoveryStep(msgspec.Struct, frozen=True):
-    """Times are seconds on the monotonic clock."""
+    """One step by which the cluster detects a fault, acts on it or recovers."""
 
     kind: Literal["detected", "acted", "recovered"]
     at: float | None  # None if it was not observed

@@ -1,6 +1,6 @@
-"""Defines the result of one probe, and reads and writes the samples file.
+"""Defines the result of one request of a probe, and reads and writes the samples file.
 
-The file is JSON Lines: the `Header`, one array for each probe in order of completion, and an end marker with the
+The file is JSON Lines: the `Header`, one array for each sample in order of completion, and an end marker with the
 checksum of everything before it. Only a prober that was stopped regularly writes the end marker. Times are seconds on
 the monotonic clock, which all processes of this machine share; the header relates it to the wall clock.
 """
@@ -29,19 +29,19 @@ class ProbeOutcome(IntEnum):
     """The outcome of a probe: a success, a kind of failure, or a reason why it is inconclusive."""
 
     OK = 0
-    REFUSED = 1  # nothing listens on the port
-    RESET = 2  # the connection was torn down
-    TIMEOUT = 3  # no response in time
+    REFUSED = 1
+    RESET = 2
+    TIMEOUT = 3
     UNREACHABLE = 4  # no route, host down
-    NAME = 5  # the name did not resolve
-    TLS = 6  # the handshake failed
+    NAME = 5
+    TLS = 6
     STATUS = 7  # the status code is not an accepted one
-    PROTOCOL = 8  # the response is malformed, or in another protocol
+    PROTOCOL = 8
     CLOSED = 9  # the connection ended before the response was complete
     OTHER = 10
-    CONTENT = 11  # the response lacks the expected text
+    CONTENT = 11
     TOO_LARGE = 12  # the response is larger than the prober reads
-    NOT_SERVING = 13  # a gRPC health check returned an error, or another status than SERVING
+    NOT_SERVING = 13
     THROTTLED = 249  # status 429, or not sent in the pause after it
     UNAUTHORIZED = 250  # the API server rejected the cluster credentials, as it does once they have expired
     NO_PROXY = 251  # the proxy before the API server could not be used
@@ -52,7 +52,7 @@ class ProbeOutcome(IntEnum):
 
     @property
     def conclusive(self) -> bool:
-        """Return whether the outcome is a success or failure of the probe, rather than a gap in the measurement."""
+        """Whether this is a success or a failure, rather than a gap in the measurement."""
         return self < ProbeOutcome.THROTTLED
 
 
@@ -91,9 +91,9 @@ RATE_ADVICE = "lower the `rate` of the probe, or exempt it from the rate limit"
 
 
 class Sample(Call, frozen=True, array_like=True, kw_only=True):
-    """The result of one probe of the probe `name`, which was due at the time `scheduled`.
+    """The result of one request of the probe `name`, which was due at the time `scheduled`.
 
-    `error` is set for an inconclusive probe as well as for a failed one. `outcome.conclusive` tells them apart.
+    `error` is set for an inconclusive request as well as for a failed one. `outcome.conclusive` tells them apart.
     """
 
     seq: int
@@ -118,7 +118,6 @@ class Sample(Call, frozen=True, array_like=True, kw_only=True):
         status: int = 0,
         content: Content = Content.TEXT,
     ) -> Sample:
-        """Return the sample of a probe that was sent at `start` and had its outcome at `end`."""
         error = ERRORS.get(outcome, f"status {status}")
         return cls(
             name,
@@ -134,12 +133,10 @@ class Sample(Call, frozen=True, array_like=True, kw_only=True):
 
 
 def conclusive(samples: Iterable[Sample]) -> list[Sample]:
-    """Return the samples that show a success or a failure of their probe."""
     return [sample for sample in samples if sample.outcome.conclusive]
 
 
 def throttled(samples: Iterable[Sample]) -> list[Sample]:
-    """Return the samples that a rate limit has refused, or that were not sent because of it."""
     return [sample for sample in samples if sample.outcome is ProbeOutcome.THROTTLED]
 
 
@@ -167,7 +164,6 @@ class ProbeRecording(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def public(self) -> ProbeRecording:
-        """A copy that is safe to write to disk."""
         return msgspec.structs.replace(self, probes=[probe.public for probe in self.probes])
 
 
@@ -176,11 +172,7 @@ class SamplesError(Exception):
 
 
 def by_probe(samples: Sequence[Sample], probes: Sequence[Probe]) -> dict[str, list[Sample]]:
-    """Group the samples by probe name, in order of schedule.
-
-    Raises:
-        KeyError: A sample belongs to none of the probes, or two of them have the same name.
-    """
+    """Group the samples by probe. Raises `KeyError` if one has no probe, or two probes have the same name."""
     by_name: dict[str, list[Sample]] = {probe.name: [] for probe in probes}
     if len(by_name) < len(probes):  # the successes of one would hide the outage of the other
         raise KeyError("two targets have the same name")
@@ -193,12 +185,7 @@ _sample_decoder = msgspec.json.Decoder(Sample)
 
 
 def read(path: Path) -> ProbeRecording:
-    """Read a samples file, which may still be growing. An incomplete last line is ignored.
-
-    Raises:
-        SamplesError: The file is not a samples file, or was modified.
-        OSError: The file can't be read.
-    """
+    """Read a samples file, which may still be growing. Raises `SamplesError` or `OSError`."""
     data = path.read_bytes()
     line, _, rest = data[: data.rfind(b"\n") + 1].partition(b"\n")
     try:
@@ -271,11 +258,9 @@ class Writer:
         self._write([Header(began=self.began, wall=clock.unix_time(), probes=[probe.public for probe in probes])])
 
     def add(self, sample: Sample) -> None:
-        """Buffer a sample until the next flush."""
         self._pending.append(sample)
 
     def flush(self) -> None:
-        """Write the buffered samples with a single system call."""
         pending = self._pending
         self._pending = []
         self._write(pending)

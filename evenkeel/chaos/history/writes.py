@@ -45,7 +45,6 @@ class DataWrites(Struct, frozen=True, kw_only=True):
     problems: Sequence[str]  # why a client has stopped early
 
     def by_writer(self) -> list[dict[int, Call]]:
-        """Return the writes of each writer by their number."""
         return [
             {index * len(self.writers) + writer: call for index, call in enumerate(calls)}
             for writer, calls in enumerate(self.writers)
@@ -81,10 +80,7 @@ def out_of_order(writes: Mapping[int, Call], stored: Iterable[int]) -> list[int]
 
 
 def why_inconclusive(writes: Iterable[Call], injected: float, healed: float) -> str:
-    """Return why the writes prove nothing about a fault between these monotonic times, or an empty string.
-
-    At least one write must have been acknowledged before the fault, and one after it.
-    """
+    """Return why the writes prove nothing about a fault between these times, or an empty string."""
     seen = {(write.end <= injected, write.start >= healed) for write in writes if write.ok}
     if not seen:
         return NONE_ACKNOWLEDGED
