@@ -43,10 +43,7 @@ def arguments(
 ) -> dict[str, Any]:
     """Return the settings `on` and `app` for a fault. Without `app`, the owners of the named pods are the application.
 
-    The test fails if a pod or its owner can't be found.
-
-    Raises:
-        ValueError: `on` is malformed, or can't be combined with the fault or with `variant`.
+    Raises `ValueError` if `on` is malformed, or can't be combined with the fault or with `variant`.
     """
     __tracebackhide__ = True
     if on is None:
@@ -64,7 +61,6 @@ def arguments(
 
 
 def _named(on: str | PodSelector, run: Settings, app: str | None, run_names_app: bool) -> aim.Aim:
-    """Return the aim that `on` describes. A selector is resolved to pods, and a pod gets its default namespace."""
     if isinstance(on, PodSelector):
         return _selected(on, namespace(run, app, run_names_app) if on.namespace is None else on.namespace, run, app)
     named = aim.parse(on)
@@ -74,7 +70,6 @@ def _named(on: str | PodSelector, run: Settings, app: str | None, run_names_app:
 
 
 def _owners(run: Settings, named: aim.Aim) -> tuple[application.Application, ...] | None:
-    """Return the applications that own the named pods, or None if the aim is not a pod or a set of pods."""
     if isinstance(named, aim.NamedPod):
         rest = Rest.for_cluster(run.open_cluster())
         return (application.owner_of(rest, named.read(rest)),)
@@ -82,10 +77,7 @@ def _owners(run: Settings, named: aim.Aim) -> tuple[application.Application, ...
 
 
 def _selected(selector: PodSelector, namespace: str, run: Settings, app: str | None) -> aim.Aim:
-    """Return an aim at the pods that the selector matches now. If `app` is given, only its pods count.
-
-    Raises `ClusterError` if no suitable pod matches.
-    """
+    """Return an aim at the pods (of `app`, if given) that match now. Raises `ClusterError` if none is suitable."""
     if not is_namespace_name(namespace):
         raise ValueError(f"namespace={namespace!r}: name exactly one namespace")
     cluster = run.open_cluster()
@@ -156,7 +148,6 @@ def is_probed(settings: Settings) -> bool:
 
 
 def namespace(run: Settings, app: str | None, run_names_app: bool) -> str:
-    """Return the default namespace for an object that a test names without a namespace."""
     if app is not None:
         return application.parse(app, run.namespace)[0].namespace
     if run_names_app:
@@ -166,7 +157,6 @@ def namespace(run: Settings, app: str | None, run_names_app: bool) -> str:
 
 
 def available_variants(fault: Fault, cluster: Cluster, expect: Expect) -> Iterator[str]:
-    """Yield the fault's variants that this cluster supports, and add a note to the report for each of the others."""
     for variant in fault.variants:
         missing = fault.requirements.variant_capabilities.get(variant, frozenset()) - cluster.capabilities
         if missing:

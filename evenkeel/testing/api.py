@@ -138,7 +138,6 @@ class Chaos:
             return relay.connect(self._settings.open_cluster(), self._qualified(service))
 
     def _connect_policy(self) -> None:
-        """Start the relay for the Services that the policy lists under `addresses`."""
         __tracebackhide__ = True
         if self._settings.load_profile().addressed_services:
             with self._connecting():
@@ -146,7 +145,6 @@ class Chaos:
 
     @contextmanager
     def _connecting(self) -> Iterator[None]:
-        """Check that the user permits disruption, and fail the test if the enclosed code can't connect."""
         self._before_fault()
         try:
             preparation.require_permission(self._settings)
@@ -330,7 +328,6 @@ class Chaos:
     def _block(
         self, experiment: Definition, fault: Fault, settings: Settings, *, start: bool = True
     ) -> AbstractContextManager[FaultBlock]:
-        """Return the context manager that runs `fault` in a `Block`, with the probes and stop conditions it needs."""
         __tracebackhide__ = True
         self._before_fault()
         run = preparation.open_run(experiment, settings, fault)
@@ -353,7 +350,6 @@ class Chaos:
             record.close(self._request.node, self._clients)
 
     def _client(self, client: AnyClient) -> AbstractContextManager[AnyClient]:
-        """Return the context manager that runs `client`. The test fails if it never enters that context manager."""
         return self._with_check.expect(f"client {client.name}", running(client, self._clients, self._faults))
 
     def probe(self, service: str, request: str | None = None) -> AbstractContextManager[Client]:
@@ -378,7 +374,6 @@ class Chaos:
         return self._client(ProbeClient(self._settings, self._qualified(service), request))
 
     def _qualified(self, service: str) -> str:
-        """Return a Service's name as NAMESPACE/NAME, with the default namespace if the test gave none."""
         if "/" in service:
             return service
         return f"{aiming.namespace(self._settings, None, self._run_names_app())}/{service}"
@@ -673,7 +668,6 @@ class Chaos:
         return load_outcome.run(self._request, name, variant, rates, settings)
 
     def _survived(self, chosen: Definition, fault: Fault, variant: str, settings: Settings) -> Outcome:
-        """Run the fault as an experiment, and return its outcome. The test fails unless the verdict is `pass`."""
         __tracebackhide__ = True
         result = self._run(chosen, fault, variant, settings)
         if result.verdict != Verdict.PASS:
@@ -684,7 +678,6 @@ class Chaos:
         return Outcome(result)
 
     def _located(self, fault: str) -> str:
-        """Resolve the path of a Chaos Toolkit file against the test's directory. Return any other name unchanged."""
         return str(self._request.path.parent / fault) if runner.names_file(fault) else fault
 
     def _aim(
@@ -696,7 +689,6 @@ class Chaos:
         )
 
     def _run_names_app(self) -> bool:
-        """Return whether the user chose an application with `--app`, instead of leaving it at its default."""
         return self._settings.app != OPTIONS["app"].default or is_set(self._request.config, "app")
 
     def _settings_with(self, **arguments: Any) -> Settings:
@@ -746,7 +738,6 @@ class Chaos:
 
 
 def _locustfile(settings: Settings) -> str:
-    """Return the path of the locustfile from the options or else the policy, or an empty string."""
     return settings.locustfile or (settings.load_profile().traffic.locustfile if settings.policy_traffic else "")
 
 

@@ -1,7 +1,6 @@
 """Reads the Events and pod logs from the time of a block, as attachments for the report.
 
-A block is a `with chaos.fault(...)` statement. If something can't be read, the attachment says so. This never fails a
-test.
+If something can't be read, the attachment says so. This never fails a test.
 """
 
 from __future__ import annotations
@@ -67,7 +66,6 @@ def read(run: ExperimentRun, result: Experiment, *, with_logs: bool) -> dict[str
 
 
 def _events(run: ExperimentRun, start: datetime, end: datetime) -> str:
-    """Return one line for each Event between `start` and `end` in the block's namespaces or about a node."""
     context = run.context
     namespaces = {run.victim.namespace, *(app.namespace for app in context.applications)} - {""}
     queries: dict[str, dict[str, str]] = {namespace: {} for namespace in sorted(namespaces)}
@@ -97,11 +95,6 @@ def _events(run: ExperimentRun, start: datetime, end: datetime) -> str:
 
 
 def _pods(run: ExperimentRun) -> list[Pod]:
-    """Return up to `MAX_PODS` pods whose logs to attach.
-
-    The pods that the fault hit come first, if they still exist. The applications' unready pods follow, and then their
-    Ready pods.
-    """
     context, victim = run.context, run.victim
     names = victim.names[:MAX_PODS] if victim.kind in ("Pod", "Pods") else ()
     hit = [context.rest.find(resource_path("pods", victim.namespace, name), Pod) for name in names]

@@ -52,7 +52,6 @@ class BlockRecord:
 
     @property
     def run(self) -> ExperimentRun:
-        """The state of the block."""
         return self.block.run
 
     @property
@@ -66,11 +65,9 @@ class BlockRecord:
         return replace(self.block.history, data_writes=measured.data_writes)
 
     def result(self) -> Experiment:
-        """Return the result without any test's outcome."""
         return collection.conclude(self.history).result()
 
     def close(self, item: pytest.Item, clients: Sequence[Client]) -> None:
-        """Note that the block has ended during `item`."""
         self.closed = replace(self.result(), test=name_of(item))
         self.publish(item, clients)
 
@@ -90,20 +87,16 @@ class BlockRecord:
         return f"{result.name}: {result.reason}" if had_passed and result.verdict != Verdict.PASS else ""
 
     def annotate(self) -> None:
-        """Mark the fault of a closed block in Grafana, if the run has one."""
         grafana.annotate_and_report(self.run.settings, msgspec.convert(self._entry, Experiment))
 
     def add_outcome(self, outcome: Decision) -> None:
-        """Keep the outcome of a test if it is the worst so far."""
         if self.outcome is None or merge([self.outcome.verdict, outcome.verdict]) != self.outcome.verdict:
             self.outcome = outcome
 
     def publish(self, item: pytest.Item, clients: Sequence[Client]) -> None:
         """Judge the closed block with the clients' calls and the test's outcome, and attach the entry to `item`.
 
-        Nothing happens while the block is open. It is judged again only if its history (the measurements and the test's
-        outcome) has changed since the last call. The entry is one dict that is updated in place, so pytest's earlier
-        reports see later changes too.
+        The entry is one dict that is updated in place, so pytest's earlier reports see later changes too.
         """
         if self.closed is None:
             return
@@ -134,9 +127,9 @@ class BlockRecord:
 def _services(block: Experiment, clients: Sequence[Client]) -> list[ServiceResult]:
     """Return the result for each Service that was probed during the block.
 
-    A result says whether the Service was tested with requests that it really serves. The results of the test's probe
-    clients count only if the fault was proven. An untested Service keeps the run from passing if it is `user_facing`.
-    That flag is cleared if the test also had other clients than probes, because those may have tested the Service.
+    The results of the test's probe clients count only if the fault was proven. An untested Service keeps the run from
+    passing if it is `user_facing`. That flag is cleared if the test also had other clients than probes, because those
+    may have tested the Service.
     """
     probes = [client._service_result() for client in clients if isinstance(client, ProbeClient)]
     probed = best_by_name([*block.services, *probes]) if block.proof.proven else block.services

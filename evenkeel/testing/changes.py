@@ -32,11 +32,6 @@ def find_object(name: str, run: Settings, app: str | None, run_names_app: bool) 
 
 
 def with_applications(settings: Settings, named: NamedObject, *, names_app: bool) -> Settings:
-    """Return the settings with the applications that the block of a patch must watch.
-
-    If the patched object (`named`) is a workload, it is added to them. For any other object, the default application is
-    removed, unless the user has named it (`names_app`) or a stop condition needs to probe it.
-    """
     if named.workload:
         return replace(settings, app=tuple(dict.fromkeys([*settings.applications, named.workload])))
     return settings if names_app or aiming.is_probed(settings) else replace(settings, app=())
@@ -46,7 +41,6 @@ def with_applications(settings: Settings, named: NamedObject, *, names_app: bool
 def observing(
     block: Callable[[Experiment, Fault, Settings], AbstractContextManager[FaultBlock]], settings: Settings
 ) -> Iterator[FaultBlock]:
-    """Open a block that injects no fault, and only watches the application's pods while the test changes them."""
     __tracebackhide__ = True
     with closing(ObservedChange()) as fault, block(experiment_of(fault), fault, settings) as change:
         yield change

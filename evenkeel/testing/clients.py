@@ -182,7 +182,6 @@ class Figures:
         return self.name if self._fault is None else f"{self.name} during {self._fault}"
 
     def _span(self, *, wait: bool) -> Span:
-        """Return the calls and the period that the figures cover. With `wait`, first wait for the calls in flight."""
         times = None if self._fault is None else replace(self._fault.times)  # another thread may go on with the fault
         return figures.span_of(self._read(wait), times)
 
@@ -191,7 +190,6 @@ class Figures:
         return self._measured(name, lambda: compute(self._span(wait=True)))
 
     def _measured(self, name: str, compute: Callable[[], T]) -> T:
-        """Return the result of `compute`, or fail the test if the figure called `name` was not measured."""
         __tracebackhide__ = True
         try:
             return compute()
@@ -236,11 +234,7 @@ class Client(Figures, ABC):
         )
 
     def _history(self, wait: bool) -> CallHistory:
-        """Return the calls up to now, or the final history if the client has stopped.
-
-        With `wait`, first wait up to `_patience_s` seconds for the calls in flight. The history then still ends at the
-        time at which this method was called.
-        """
+        """With `wait`, first wait for the calls in flight. The history still ends at the time of this call."""
         asked = clock.now()
         for _ in attempts(self._patience_s, POLL_S):
             if self._final is not None:
@@ -264,8 +258,6 @@ class Client(Figures, ABC):
 
 
 class FunctionClient(Client):
-    """A function that is called on a schedule."""
-
     def __init__(self, schedule: Schedule, source: Source | None = None) -> None:
         super().__init__(schedule.name, source or schedule, schedule.interval_s + 2 * schedule.timeout_s)
         self._schedule = schedule
@@ -280,11 +272,7 @@ class FunctionClient(Client):
         return self._warm_up(disturbed=disturbed)
 
     def _warm_up(self, *, disturbed: bool) -> float:
-        """Wait for the first successful call, and return the monotonic time from which calls count.
-
-        Normally, calls count from the end of the first success. If a fault is in effect (`disturbed`), all calls count,
-        and a failed call ends the wait too unless it shows a bug in the function. The test fails if the wait times out.
-        """
+        """Wait for the first success, and return the time from which calls count. Under a fault, all of them do."""
         __tracebackhide__ = True
         schedule = self._schedule
         deadline = clock.now() + max(MIN_WARM_UP_S, schedule.timeout_s)
@@ -335,7 +323,6 @@ class Writes(FunctionClient):
         return self._figure("duplicated", partial(self._anomalies, DUPLICATED))
 
     def _anomalies(self, kind: str, span: Span) -> list[int]:
-        """Read the stored numbers back, and return the numbers of one `kind`: `LOST` or `DUPLICATED`."""
         if span.history.problem:
             raise NotMeasuredError(span.history.problem)
         # An acknowledgement counts even if the relay was slow, and a write's number is its position among all calls.
@@ -392,10 +379,6 @@ class Journey(FunctionClient):
         self._journey.burst()
 
     def _lost(self, span: Span) -> int:
-        """Evaluate the calls' checks, retry those that fail, and return how many never pass.
-
-        For the figures of one fault, the calls that began after the end of `span` are left out.
-        """
         if span.history.problem:
             raise NotMeasuredError(span.history.problem)
         later_starts = (call.start for call in span.history.calls if self._fault and call.start > span.end)
@@ -403,25 +386,17 @@ class Journey(FunctionClient):
         self._check_failure = settlement.failure
         if settlement.problem:
             raise NotMeasuredError(settlement.problem)
-        # `accepted` is the number of calls that returned a check.
         if not settlement.accepted:
             raise NotMeasuredError("no call has returned a check; return a function that says whether the work is done")
         return settlement.lost
 
 
 class LocustClient(Client):
-    """The users of a locustfile."""
-
     def __init__(self, traffic: Traffic, fallback_host: str) -> None:
         self._traffic = UserTraffic(traffic, fallback_host)
         super().__init__(Path(traffic.locustfile).name, self._traffic, 2 * traffic.timeout_s)
 
     def _start(self, *, disturbed: bool) -> float:
-        """Launch Locust, and return the monotonic time from which its requests count.
-
-        Normally they count from the end of a warm-up. If a fault is already in effect (`disturbed`), this only waits
-        for the users to start, and all their requests count.
-        """
         __tracebackhide__ = True
         traffic, launched = self._traffic, clock.now()
         try:
@@ -488,7 +463,6 @@ def await_samples(clients: Iterable[Client], times: FaultTimes) -> None:
 
 
 def recorded_calls(client: Figures) -> list[Call]:
-    """Return a client's calls after its warm-up, without waiting for those in flight."""
     history = client._read(False)
     return history.between(history.start, history.end)
 
@@ -505,11 +479,7 @@ def calls_during(client: Figures, times: FaultTimes) -> CallHistory | None:
 
 
 def outage_over(clients: Iterable[Client], times: FaultTimes, limit_s: float) -> str:
-    """Describe an outage of more than `limit_s` seconds that an open client has had since the injection, if any.
-
-    Raises:
-        NotMeasuredError: A client has stopped working.
-    """
+    """Describe an open client's outage of more than `limit_s`. Raises `NotMeasuredError` if one has stopped working."""
     for client in clients:
         history = client._history(wait=False)
         if client._final is not None:

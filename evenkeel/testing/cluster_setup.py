@@ -63,10 +63,7 @@ def connect(config: pytest.Config) -> Settings:
 
 
 def _creator(config: pytest.Config) -> Provider | None:
-    """Return the provider that `--cluster` names if it can create the cluster, and otherwise None.
-
-    No provider creates a cluster if the options also name a kubeconfig or a context.
-    """
+    """Return the provider that `--cluster` names if it can create the cluster, and otherwise None."""
     option = get_session(config).option
     if not option("cluster") or option("kubeconfig") or option("context"):
         return None
@@ -75,7 +72,6 @@ def _creator(config: pytest.Config) -> Provider | None:
 
 
 def _create(provider: Provider, config: pytest.Config) -> None:
-    """Create the cluster with `provider`, and register its deletion for the end of the pytest run."""
     assert provider.provision is not None
     write = terminal.line_writer(config)
     lifetime = ExitStack()

@@ -19,8 +19,6 @@ T = TypeVar("T")
 
 
 class Reading(NamedTuple):
-    """One judged measurement."""
-
     subject: str  # as in a control's findings
     verdict: Verdict  # not applicable without an objective
     message: str
@@ -89,12 +87,10 @@ class Named(Generic[T]):
 
 
 def is_accepted(collector: Expect | None, subject: str) -> bool:
-    """Return whether the test is a control whose findings on `subject` are all waived."""
     return collector is not None and collector.is_accepted(subject)
 
 
 def not_measured(collector: Expect | None, subject: str, reason: str = "was not measured") -> NoReturn:
-    """Report that `subject` was not measured: fail an ordinary test, or raise `NotMeasuredError` in a control."""
     __tracebackhide__ = True
     if collector is None:
         pytest.fail(f"{subject}: {reason}")

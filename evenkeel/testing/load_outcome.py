@@ -1,7 +1,4 @@
-"""Runs one of Evenkeel's load tests for a test, and turns its figures into findings.
-
-A *figure* is a measured number. Its `budget` is its limit, or None if it has none.
-"""
+"""Runs one of Evenkeel's load tests for a test, and turns its figures into findings."""
 
 from __future__ import annotations
 
@@ -119,7 +116,6 @@ def run(request: Request, name: str, variant: str, rates: Rates | None, settings
 
 
 def _evaluate(result: Load, figures: list[LoadMetric], expect: Expect) -> None:
-    """Turn the result of a load test and its `figures` into the findings and notes of a control."""
     if result.verdict == Verdict.NOT_APPLICABLE:
         expect.not_applicable(result.reason)
     # This variant runs once for each of the user's services. `expect.unknown` would end the control before the others.

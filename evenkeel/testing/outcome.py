@@ -1,7 +1,6 @@
 """The objects through which a test reads what Evenkeel's own probes and checks have measured during a fault.
 
-A `RequestResult` is the result of one probe. Its `budget_s` is its outage limit, or None if it has none. A `collector`
-gathers the findings of the running control, and is None in an ordinary test. `not_measured` always raises an exception.
+A `collector` gathers the findings of the running control, and is None in an ordinary test.
 """
 
 from __future__ import annotations
@@ -206,7 +205,6 @@ def _require_verdict(result: Experiment, collector: Expect | None) -> None:
 
 
 def _of_checks(result: Experiment, collector: Expect | None, names: list[str]) -> Figure:
-    """Return one figure that combines the checks with these names. At least one of them must have been measured."""
     _require_verdict(result, collector)
     readings = [
         Reading(check_subject(result, check.name), check.verdict, check.message, check.seconds)

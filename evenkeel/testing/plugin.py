@@ -67,14 +67,12 @@ def chaos_of(config: pytest.Config, settings: Settings) -> Chaos:
 
 
 def _connect_addresses(config: pytest.Config) -> None:
-    """Start the relay for the policy's `addresses`, if they were exported and the fixture `chaos` is set up."""
     __tracebackhide__ = True
     if config.stash.get(early_addresses.EXPORTED_KEY, False) and _CHAOS_KEY in config.stash:
         config.stash[_CHAOS_KEY]._connect_policy()
 
 
 def _how_to_permit(config: pytest.Config) -> str:
-    """Return the advice on which options permit disruption."""
     permission, context = (pytest_options.usable_flag(config, name) for name in ("allow_disruption", "context"))
     return f"permit that with {permission} {context}=NAME"
 
@@ -90,7 +88,6 @@ def _refuse_gevent() -> None:
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Register Evenkeel's command-line options."""
     pytest_options.add_options(parser)
 
 
@@ -119,7 +116,6 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
 
 
 def _is_asked_for(config: pytest.Config, option: str) -> bool:
-    """Return whether the option is set, and is not handled by the plugins that `--evenkeel` loads."""
     if config.pluginmanager.has_plugin("evenkeel.audit.plugin") or config.getoption("collectonly"):
         return False
     return bool(config.getoption(f"evenkeel_{option}"))
@@ -141,7 +137,6 @@ def pytest_sessionstart(session: pytest.Session) -> None:
 
 
 def pytest_report_header(config: pytest.Config) -> list[str]:
-    """Name the cluster that faults would hit."""
     if not _is_asked_for(config, "allow_disruption"):
         return []
     from evenkeel.audit import plugin
@@ -170,21 +165,18 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
-    """Remember the test that runs."""
     item.config.stash[ITEM_KEY] = item
     return (yield)
 
 
 def _may_use_addresses(item: pytest.Item) -> bool:
-    """Return whether the test may use the policy's `addresses`. Controls never use them."""
     return item.config.stash.get(early_addresses.EXPORTED_KEY, False) and not item.get_closest_marker("control")
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:
     """Add the fixture `chaos` to a test that has the marker `under_fault` or may use the policy's `addresses`.
 
-    pytest's own implementation of this hook runs afterwards, and sets the fixtures up. Without `--allow-disruption`, a
-    test with the marker is only tagged, so that the summary can say that it ran without its fault.
+    pytest's own implementation of this hook runs afterwards, and sets the fixtures up.
     """
     if _may_use_addresses(item) and isinstance(item, pytest.Function):
         from evenkeel.testing import cluster_setup
@@ -204,7 +196,6 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
-    """Run a test under the faults of its markers."""
     __tracebackhide__ = True
     if _may_use_addresses(item):
         _connect_addresses(item.config)
@@ -231,8 +222,7 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, object, object]:
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
     """Add a note to a failure if the relay to the Services was slow or interrupted during the test.
 
-    Evenkeel can disregard a client's calls during such a gap, but not the requests that the test sends itself. So the
-    failed phase of the test is treated as one failed `Call`, and `hides` says whether a gap may explain its failure.
+    Evenkeel can disregard a client's calls during such a gap, but not the requests that the test sends itself.
     """
     if call.excinfo is None or _CHAOS_KEY not in item.config.stash:
         return
@@ -244,7 +234,6 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    """Say who has stopped the run, and how many tests with `under_fault` ran without their fault."""
     if config.getoption("evenkeel_allow_disruption", default=False):
         from evenkeel.chaos.safety import safety_session
 

@@ -38,7 +38,6 @@ class ProbeClient(Client):
         super().__init__(f"{request or 'requests'} to {service}", self._probes, HANG_S + 1)
 
     def _start(self, *, disturbed: bool) -> float:
-        """Start the probe pod, and wait until each request has succeeded once, or under a fault has ended once."""
         __tracebackhide__ = True
         try:
             # Under a fault, a wait for the first success would hide the outage.
@@ -48,7 +47,6 @@ class ProbeClient(Client):
             raise pytest.fail.Exception(f"probe: {error}", pytrace=False) from None
 
         def first_ends() -> list[float]:
-            """Return for each request when its first call that counts has ended, or `NEVER` if none has yet."""
             counted = (
                 [call for call in request.history.calls if call.ok or disturbed] for request in sender.requests()
             )
@@ -63,7 +61,6 @@ class ProbeClient(Client):
         return sender.started if disturbed else nextafter(max(first_ends()), NEVER)
 
     def _choose(self, warm_up_s: float) -> Probes:
-        """Return the probes, which run if possible on a node without pods of the Service."""
         preparation.require_permission(self._settings)
         rest, profile = self._context.rest, self._settings.load_profile()
         namespace, _, name = self._service.partition("/")
@@ -78,7 +75,6 @@ class ProbeClient(Client):
         return probes.patient(context, service_requests.as_real_clients(requests), avoided)
 
     def _service_result(self) -> ServiceResult:
-        """Return whether the requests so far have tested the Service."""
         sent = [Sent(request.probe, request.history.calls) for request in self._probes.requests()]
         accepted = self._settings.load_profile().accepts_untested(self._service)
         return replace(served.judge(self._service, sent), accepted=accepted)

@@ -26,7 +26,6 @@ _SECTION = re.compile(r"^(Args|Raises):\n((?: {4}.*\n?)+)", re.MULTILINE)
 
 
 def markdown() -> str:
-    """Return the page."""
     parts = [_INTRODUCTION]
     for name in testing.MODULES:
         exported = getattr(testing, name)
@@ -39,16 +38,10 @@ def markdown() -> str:
 
 
 def _definition(value: Any) -> Any:
-    """Return the syntax tree of the `def` or `class` statement that defines `value`."""
     return ast.parse(textwrap.dedent(inspect.getsource(value))).body[0]
 
 
 def _class(title: str, cls: type) -> Iterator[str]:
-    """Yield the Markdown paragraphs for a class: its docstring, a list of its attributes, and its public methods.
-
-    The members of internal base classes are included. A public base class is only mentioned, because it has its own
-    section.
-    """
     yield _prose(inspect.getdoc(cls) or "")
     body: list[ast.stmt] = []
     for base in cls.__mro__:
@@ -83,7 +76,6 @@ def _attribute(name: str, annotation: ast.expr, text: str) -> str:
 
 
 def _function(node: ast.FunctionDef) -> Iterator[str]:
-    """Yield a function's signature as a code block, and then its docstring as Markdown."""
     parameters = re.sub(r"^self(, )?", "", ast.unparse(node.args)).replace("=", " = ")
     returns = f" -> {ast.unparse(node.returns)}" if node.returns else ""
     if len(node.name + parameters + returns) > _MAX_SIGNATURE_LENGTH:
@@ -93,7 +85,6 @@ def _function(node: ast.FunctionDef) -> Iterator[str]:
 
 
 def _prose(docstring: str) -> str:
-    """Return a docstring as Markdown, with its sections `Args` and `Raises` turned into lists."""
 
     def as_list(section: re.Match[str]) -> str:
         entries = re.sub(r"^([\w.*]+):", r"- `\1`:", textwrap.dedent(section[2]), flags=re.MULTILINE)

@@ -1,8 +1,4 @@
-"""The pytest hooks that connect the blocks of a `Chaos` with the outcomes and reports of the tests.
-
-A block is a `with chaos.fault(...)` statement, and each has a `BlockRecord`. The record's `closed` is None while the
-block is open. Its `fixture` names the fixture that opened the block, until that fixture is torn down.
-"""
+"""The pytest hooks that connect the blocks of a `Chaos` with the outcomes and reports of the tests."""
 
 from __future__ import annotations
 
@@ -51,7 +47,6 @@ class Reporting:
 
     @pytest.hookimpl(wrapper=True)
     def pytest_fixture_setup(self, request: pytest.FixtureRequest) -> Generator[None, object, object]:
-        """Show a fixture's progress, and store its name in the records of the blocks it opens, until its teardown."""
         __tracebackhide__ = True
         earlier_count = len(self._records)
         with self._running():
@@ -68,11 +63,6 @@ class Reporting:
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_call(self) -> Generator[None, object, object]:
-        """Run a test, and fail it if a block was never entered or a block that is still open has a problem.
-
-        A block is still open if a fixture holds it. Its fault may have ended early, or a stop condition may have
-        triggered.
-        """
         __tracebackhide__ = True
         with self._running(), self._verifying():
             result = yield
@@ -85,7 +75,6 @@ class Reporting:
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_teardown(self) -> Generator[None, object, object]:
-        """Run a teardown, and fail it if a block was never entered or Prometheus shows no recovery from a fault."""
         __tracebackhide__ = True
         with self._running(), self._verifying():
             result = yield
@@ -129,8 +118,7 @@ class Reporting:
         """Record the test's outcome in the blocks that it relied on, and add their timeline to a failure's report.
 
         A test relies on every block that is still open, on those that it has opened itself, and on those of its
-        fixtures. Each closed block also gets its attachments, and is published for run.json. pytest calls this hook
-        after setup, call and teardown.
+        fixtures.
         """
         fixtures = getattr(item, "fixturenames", ())
         records = [record for record in self._records if record.closed is None or record.fixture in ("", *fixtures)]
@@ -158,12 +146,10 @@ class Reporting:
         return report
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
-        """Say where the text is that the output has left out."""
         if note := free_text.note():
             terminalreporter.write_line(note)
 
     def _explain(self, report: pytest.TestReport, records: list[BlockRecord]) -> None:
-        """Add the timeline of the faults and calls to the report of a failure, and the pod logs if they are wanted."""
         runs = [record.run for record in records]
         since = min([self._test_started, *(run.times.started for run in runs)])
         calls = [call for client in self._clients for call in recorded_calls(client) if call.end >= since]
@@ -182,7 +168,6 @@ def _stopped_by(condition: str) -> str:
 
 
 def _outcome(item: pytest.Item, call: pytest.CallInfo[None], report: pytest.TestReport) -> Decision:
-    """Translate pytest's report on a test into a verdict and a reason."""
     name = redact.text(item.name)
     if report.passed:
         return Decision(Verdict.PASS, f"{name} passed")
@@ -215,7 +200,6 @@ def _without_our_frames(
 
 
 def _filtered(traceback: TracebackType | None, file: Path) -> TracebackType | None:
-    """Return a copy of the traceback without the frames of `_HIDDEN_PACKAGES`. Frames of the test's `file` stay."""
     kept = []
     while traceback is not None:
         frame = traceback.tb_frame

@@ -19,16 +19,13 @@ class RunningTest:
 
     @property
     def node(self) -> pytest.Item:
-        """The test."""
         return self.config.stash[ITEM_KEY]
 
     @property
     def path(self) -> Path:
-        """The test's file."""
         return self.node.path
 
     def getfixturevalue(self, name: str) -> Any:
-        """Return the value of a fixture for the test."""
         return cast(pytest.Function, self.node)._request.getfixturevalue(name)
 
 

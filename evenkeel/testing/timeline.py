@@ -23,15 +23,12 @@ _VARYING = re.compile(r"0x[0-9a-f]+|[0-9a-f-]{8,}|\d[\d.:]{3,}")  # addresses, i
 
 
 class Line(NamedTuple):
-    """Something that happened, at a reading of the monotonic clock."""
-
     at: float
     source: str
     text: str
 
 
 def describe(runs: Sequence[ExperimentRun], calls: Sequence[Call]) -> str:
-    """Return the timeline, in seconds since the first injection or else the first call. It may be empty."""
     injected = [run for run in runs if run.times.injected < NEVER]
     zero = min([run.times.injected for run in injected] or [call.start for call in calls], default=0.0)
     # The latest fault comes first, because it is the one that failed the test.
@@ -60,8 +57,7 @@ def render(sources: Sequence[Sequence[Line]], zero: float) -> str:
 def client_lines(calls: Iterable[Call]) -> list[Line]:
     """Return a line for each kind of error of each client, and one that says whether that client has recovered.
 
-    Errors that differ only in addresses, ids or durations are of one kind. A client's most frequent error comes first,
-    and its recovery second. The clients' lines are interleaved, so that `render` keeps some of each.
+    The clients' lines are interleaved, the most frequent error first, so that `render` keeps some of each.
     """
     per_client = []
     for name, client_calls in by_name(sorted(calls, key=lambda call: call.start)).items():
@@ -90,7 +86,6 @@ def cluster_lines(changes: Iterable[Change]) -> list[Line]:
     The order is first, last, second, second to last and so on, so that `render` keeps the beginning and the end if it
     has to drop lines.
     """
-    # Each group has the line of its first change and the names of its objects. `latest` is keyed by kind and state.
     groups: list[tuple[Line, list[str]]] = []
     latest: dict[tuple[str, str], tuple[Line, list[str]]] = {}
     for change in sorted(changes, key=lambda change: change.at):
@@ -109,13 +104,11 @@ def cluster_lines(changes: Iterable[Change]) -> list[Line]:
 
 
 def _steps(run: ExperimentRun) -> list[Line]:
-    """Return a line for each step of the fault that has happened, the most important first."""
     name, times, victim = run.experiment.name, run.times, run.victim
     over = times.effects_ended if times.effects_ended < NEVER else times.healthy
     steps = [
         (times.injected, f"{name} begins: {victim.kind} {victim.name}".rstrip(": ")),
         (NEVER if run.trigger is None else run.trigger.at, f"{name} meets a stop condition"),
-        # A fault without an entry in the journal has nothing to roll back.
         (NEVER if run.injection.journal_entry is None else times.rollback_finished, f"{name} is rolled back"),
         (over, f"{name} is over" + ("" if run.is_nested else ", and the cluster is healthy")),
         (times.proven if run.fault.is_injected else NEVER, f"{name} is proven"),
@@ -124,8 +117,6 @@ def _steps(run: ExperimentRun) -> list[Line]:
 
 
 def _transitions(change: Change) -> Iterator[tuple[str, str, str]]:
-    """Yield the kind, the name and the new state of each pod or node that has changed."""
-    # The key is "node/NAME", "static/NAME" for a static pod, or "pods/NAME" for all pods of an application.
     kind, _, name = change.key.partition("/")
     if kind == "node":
         yield "node", name, str(change.new or "gone")

@@ -1,7 +1,7 @@
 """Implements the marker `under_fault`.
 
 The main thread runs the test repeatedly, while another thread injects the fault, waits for the recovery and rolls the
-fault back. An outage's `proven_s` is the time for which the runs have certainly failed.
+fault back.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ class _Runs(Client):
         self.latest_start = math.inf
 
     def run_once(self) -> None:
-        """Run the test once and record the run as a call. A run that is skipped or too slow counts as failed."""
+        """A run that is skipped or too slow counts as failed."""
         __tracebackhide__ = True
         start = self.latest_start = clock.now()
         failure: BaseException | None = None
@@ -74,7 +74,6 @@ class _Runs(Client):
         clock.sleep(max(0.0, INTERVAL_S - duration_s))
 
     def start(self) -> None:
-        """Run the test once without the fault, and extend `timeout_s` by a multiple of its duration."""
         __tracebackhide__ = True
         start = clock.now()
         self._test()
@@ -127,7 +126,6 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
     ended: Future[None] = Future()
 
     def drive() -> None:
-        """Inject the fault, wait for the recovery, and roll back once the main thread allows it or a run hangs."""
         try:
             fault.start()
             try:
@@ -163,10 +161,6 @@ def _run_throughout(fault: FaultBlock, runs: _Runs, max_outage_s: float) -> None
 
 
 def _fail(runs: _Runs, mark: Mark, problems: list[str]) -> NoReturn:
-    """Raise the first failure of the runs, with notes on the outage and the block's `problems`.
-
-    If no run failed, fail the test with the `problems` alone.
-    """
     __tracebackhide__ = True
     failure = runs.first_failure
     if failure is None:

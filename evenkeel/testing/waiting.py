@@ -103,7 +103,6 @@ def _check_arguments(condition: object, **limits: float) -> None:
 
 
 def _failure(condition: Callable[[], object], attempt: Attempt) -> str:
-    """Return what a finished call did instead of returning a true value, or an empty string."""
     __tracebackhide__ = True
     if isinstance(attempt.error, _ENDS_THE_TEST):
         raise attempt.error

@@ -18,7 +18,6 @@ class WithCheck:
         self._pending: list[str] = []
 
     def expect(self, name: str, block: AbstractContextManager[T]) -> AbstractContextManager[T]:
-        """Wrap `block` so that it counts as pending, under `name`, until a `with` statement enters it."""
         pending = self._pending
         pending.append(name)
 
@@ -32,11 +31,9 @@ class WithCheck:
         return tracked()
 
     def forget(self) -> None:
-        """Stop waiting for the pending blocks."""
         self._pending = []
 
     def require_entered(self) -> None:
-        """Fail the test if a block is pending."""
         if self._pending:
             names = ", ".join(dict.fromkeys(self._pending))
             pytest.fail(f"{names} never ran: a block does nothing until a `with` statement enters it", pytrace=False)
