@@ -47,9 +47,9 @@ class _Limits(dict[str, float]):
         super().__init__(limits)
         self._asked = asked
 
-    def get(self, probe_name: str, default: Any = None) -> Any:
-        self._asked.add(probe_name)
-        return super().get(probe_name, default)
+    def get(self, name: str, default: Any = None) -> Any:
+        self._asked.add(name)
+        return super().get(name, default)
 
 
 class _NewPolicy:

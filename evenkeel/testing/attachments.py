@@ -23,7 +23,7 @@ MAX_PODS = 10
 _MARGIN = timedelta(seconds=2)
 
 
-class _Subject(msgspec.Struct):
+class _InvolvedObject(msgspec.Struct):
     kind: str = ""
     name: str = ""
 
@@ -33,7 +33,7 @@ class _Series(msgspec.Struct, rename="camel"):
 
 
 class _Event(msgspec.Struct, rename="camel"):
-    involved_object: _Subject
+    involved_object: _InvolvedObject
     type: str = ""
     reason: str = ""
     message: str = ""
@@ -82,8 +82,8 @@ def _events(run: ExperimentRun, start: datetime, end: datetime) -> str:
             continue
         for event in events:
             if times := [at for at in event.times() if start <= at <= end]:
-                subject = event.involved_object
-                found.append((times[0], f"{event.type} {event.reason} {subject.kind} {subject.name}", event.message))
+                involved = event.involved_object
+                found.append((times[0], f"{event.type} {event.reason} {involved.kind} {involved.name}", event.message))
     if len(found) > MAX_LINES:
         problems.append(f"only the last {MAX_LINES} of {len(found):,} are shown")
     found.sort(key=lambda entry: entry[0])

@@ -63,8 +63,8 @@ def pollers(observers: Sequence[FaultObserver], context: ExperimentContext) -> l
 
 
 def further_probes(observers: Sequence[FaultObserver], context: ExperimentContext) -> list[Probe]:
-    probes = [observer for observer in observers if isinstance(observer, Send)]
-    return [request for probe in probes for request in probe.create_probes(context)]
+    senders = [observer for observer in observers if isinstance(observer, Send)]
+    return [probe for sender in senders for probe in sender.create_probes(context)]
 
 
 def write_url(observers: Sequence[FaultObserver], context: ExperimentContext) -> str:

@@ -98,7 +98,7 @@ def test_fault_uses_exactly_the_permissions_that_it_declares(api: FakeApi, setti
     assert result.injected, result.reason
     used = {needed for request in api.requests if (needed := required_permission(*request)) is not None}
     common = [Permission("create", "namespaces"), Permission("delete", "namespaces", name="evenkeel")]
-    common += preparation.common_permissions(settings.applications, has_clients=False)
+    common += preparation.common_permissions(settings.applications, has_probe_pods=False)
     common.append(Permission("list", "leases", "coordination.k8s.io"))  # optional: finds runs in single namespaces
     common.append(Permission("list", "endpointslices", "discovery.k8s.io"))  # optional: Services of other namespaces
     common.append(Permission("list", "services", "", "reference"))  # optional: notices what others change in them

@@ -28,9 +28,9 @@ DNS = "dns"
 NODE_PLACEHOLDER = "{node}"  # each probe pod replaces it with the address of its own node
 MANAGEMENT_PORT_WORDS = frozenset({"metrics", "prometheus", "exporter", "health", "healthz", "management", "admin"})
 COMMON_HTTP_PORTS = (3000, 5000, 8000, 8080)  # only to choose the example in a message
-DEFAULT_TARGET = Probe(name=DNS, kind=DNS, url="", interval_s=INTERVAL_S, good_status=(200, 399))  # as for kubelets
+DEFAULT_PROBE = Probe(name=DNS, kind=DNS, url="", interval_s=INTERVAL_S, good_status=(200, 399))  # as for kubelets
 DNS_PROBE = msgspec.structs.replace(
-    DEFAULT_TARGET, url="dns://kubernetes.default.svc", expect="$(KUBERNETES_SERVICE_HOST)"
+    DEFAULT_PROBE, url="dns://kubernetes.default.svc", expect="$(KUBERNETES_SERVICE_HOST)"
 )
 """A DNS name that exists in every cluster. The kubelet substitutes the expected address."""
 
@@ -162,7 +162,7 @@ def _by_route(
     port, check = request
     return {
         route: msgspec.structs.replace(
-            DEFAULT_TARGET,
+            DEFAULT_PROBE,
             name=f"{route} {app.namespace}/{service.name}",
             kind="app",
             application=str(app),

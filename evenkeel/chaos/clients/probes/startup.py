@@ -19,23 +19,23 @@ from evenkeel.chaos.history.probe import Probe
 logger = logging.getLogger("evenkeel.experiments")
 
 
-def require_mesh_access(context: ExperimentContext, client: ProbePod, problem: str) -> None:
+def require_mesh_access(context: ExperimentContext, pod: ProbePod, problem: str) -> None:
     """Raise `KeptOutError` if a NetworkPolicy blocks a meshed probe pod from DNS or from Istio's control plane.
 
     The pod's proxy could then not become ready on any node, so trying other nodes is pointless. `problem` describes the
     state of the pod.
     """
-    found = client.obstacles() if client.placement.in_mesh and not client.may_have_wrong_architecture else []
+    found = pod.obstacles() if pod.placement.in_mesh and not pod.may_have_wrong_architecture else []
     if any(obstacle.server in (network_policy.DNS.name, network_policy.ISTIOD.name) for obstacle in found):
-        raise KeptOutError(f"the probe pod is {problem}. {network_advice(context, client.placement, client.probes)}")
+        raise KeptOutError(f"the probe pod is {problem}. {network_advice(context, pod.placement, pod.probes)}")
 
 
-def check_network(context: ExperimentContext, client: ProbePod) -> None:
+def check_network(context: ExperimentContext, pod: ProbePod) -> None:
     """Warn if NetworkPolicies block some requests, and raise `KeptOutError` if they block those to every
     application.
     """
-    if blocked := client.blocked_servers(client.obstacles()):
-        advice = network_advice(context, client.placement, client.probes)
+    if blocked := pod.blocked_servers(pod.obstacles()):
+        advice = network_advice(context, pod.placement, pod.probes)
         if all(f"{app.namespace}/{app.service}" in blocked for app in context.applications):
             raise KeptOutError(advice)
         _warn_once(advice)

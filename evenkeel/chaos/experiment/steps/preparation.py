@@ -60,7 +60,7 @@ APPLICATION_PERMISSIONS = (
 )
 """The permissions needed in each application's namespace, in addition to reading the application itself."""
 
-CLIENT_PERMISSIONS = (*allow("get list", "services", "", APP_NAMESPACE), *probe_pod.PERMISSIONS)
+PROBE_POD_PERMISSIONS = (*allow("get list", "services", "", APP_NAMESPACE), *probe_pod.PERMISSIONS)
 
 NODE_POD_PERMISSIONS = (
     *allow("create delete get list", "pods", "", pod.NAMESPACE),
@@ -305,7 +305,7 @@ def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
     return [
         *(() if context.cluster.confined_to else run_namespace.permissions(context.rest)),
         *common_permissions(
-            context.applications, has_clients=bool(context.internal_routes), confined_to=context.cluster.confined_to
+            context.applications, has_probe_pods=bool(context.internal_routes), confined_to=context.cluster.confined_to
         ),
         *(NODE_POD_PERMISSIONS if context.cluster.uses_node_pods and fault.requirements.capabilities else ()),
         *of_fault,
@@ -314,11 +314,11 @@ def permissions(context: ExperimentContext, fault: Fault) -> list[Permission]:
 
 
 def common_permissions(
-    applications: Sequence[Application], *, has_clients: bool = True, confined_to: str = ""
+    applications: Sequence[Application], *, has_probe_pods: bool = True, confined_to: str = ""
 ) -> list[Permission]:
     needed = list(BASE_PERMISSIONS)
     for app in applications:
-        per_application = (*APPLICATION_PERMISSIONS, *(CLIENT_PERMISSIONS if has_clients else ()))
+        per_application = (*APPLICATION_PERMISSIONS, *(PROBE_POD_PERMISSIONS if has_probe_pods else ()))
         needed += [*app.permissions, *(permission.within(app.namespace) for permission in per_application)]
     # A confined run keeps its own objects in that namespace instead of Evenkeel's, and reads nothing else.
     if confined_to:

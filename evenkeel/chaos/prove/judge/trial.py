@@ -195,14 +195,14 @@ class Trial:
 
     def start_times(self) -> dict[str, float]:
         """Return the seconds that the slowest new pod of each victim took to become Ready, if nothing held it up."""
-        probe_names = self.fault.victims if self.fault.kind in (Scenario.ROLLOUT, Scenario.POD) else ()
-        new = {name: [pod for pod in self.new_pods(name) if pod.ready] for name in probe_names}
+        services = self.fault.victims if self.fault.kind in (Scenario.ROLLOUT, Scenario.POD) else ()
+        new = {name: [pod for pod in self.new_pods(name) if pod.ready] for name in services}
         return {name: max(pod.ready[0] - pod.created for pod in pods) for name, pods in new.items() if pods}
 
     def stop_times(self) -> dict[str, float]:
         """Return the seconds from the deletion to the exit of the slowest pod, for each victim of a rollout."""
-        probe_names = self.fault.victims if self.fault.kind is Scenario.ROLLOUT else ()
-        old = {name: [pod for pod in self.pods_of(name) if pod.exited < inf] for name in probe_names}
+        services = self.fault.victims if self.fault.kind is Scenario.ROLLOUT else ()
+        old = {name: [pod for pod in self.pods_of(name) if pod.exited < inf] for name in services}
         return {name: max(pod.exited - pod.deleted for pod in pods) for name, pods in old.items() if pods}
 
     def calls(self, requests: Requests) -> list[Call]:

@@ -26,16 +26,16 @@ def group(
     """
     if hits_nodes(kind):
         return _cover(kind, options)
-    by_target = _by_victim(options)
+    by_victim = _by_victim(options)
     if kind is Stage.RESTARTED:
-        return [PlannedFault(kind, (victim,), tuple(tests)) for victim, tests in by_target.items()]
+        return [PlannedFault(kind, (victim,), tuple(tests)) for victim, tests in by_victim.items()]
     is_on_calls = PROCEDURES[kind].hits is Hits.CALL
     order_and_rule = _of_calls if is_on_calls else _of_services
-    victims, independent = order_and_rule(application, kind, by_target)
+    victims, independent = order_and_rule(application, kind, by_victim)
     max_size = MAX_VICTIMS if PROCEDURES[kind].is_held else application.max_starts
 
     def may_share(shared: Sequence[str]) -> bool:
-        tests = [test for victim in shared for test in by_target[victim]]
+        tests = [test for victim in shared for test in by_victim[victim]]
         size = len(tests if kind is Stage.AWAY_AT_START else shared)  # that stage starts a pod of each caller
         return size <= max_size and not any(test in alone for test in tests) and independent(shared)
 
@@ -46,7 +46,7 @@ def group(
         else:
             fitting.append(victim)
     return [
-        PlannedFault(kind, tuple(members), tuple(test for victim in members for test in by_target[victim]))
+        PlannedFault(kind, tuple(members), tuple(test for victim in members for test in by_victim[victim]))
         for members in map(sorted, groups)
     ]
 
@@ -67,16 +67,16 @@ def _cover(kind: FaultKind, options: Options) -> list[PlannedFault]:
     remaining = dict(options)
     faults = []
     while remaining:
-        by_target = _by_victim(remaining)
+        by_victim = _by_victim(remaining)
         unavoidable = {victims[0] for victims in remaining.values() if len(victims) == 1}
-        victim = max(sorted(unavoidable or by_target), key=lambda name: len(by_target[name]))
-        faults.append(PlannedFault(kind, (victim,), tuple(by_target[victim])))
-        for test in by_target[victim]:
+        victim = max(sorted(unavoidable or by_victim), key=lambda name: len(by_victim[name]))
+        faults.append(PlannedFault(kind, (victim,), tuple(by_victim[victim])))
+        for test in by_victim[victim]:
             del remaining[test]
     return faults
 
 
-def _of_services(application: Application, kind: FaultKind, by_target: TestsByVictim) -> tuple[list[str], Rule]:
+def _of_services(application: Application, kind: FaultKind, by_victim: TestsByVictim) -> tuple[list[str], Rule]:
     """Return the services in the order in which to group them, and the rule for which may share a fault.
 
     A service and its dependency are never hit together, because a fault on one can hide or heal the damage to the
@@ -85,7 +85,7 @@ def _of_services(application: Application, kind: FaultKind, by_target: TestsByVi
     needs = cache(partial(application.needs, with_soft=True))
 
     def hit(victim: str) -> set[str]:
-        return {victim, *(test.service for test in by_target[victim] if kind is Stage.AWAY_AT_START)}
+        return {victim, *(test.service for test in by_victim[victim] if kind is Stage.AWAY_AT_START)}
 
     def independent(victims: Sequence[str]) -> bool:
         services = [application.services[victim] for victim in victims]
@@ -100,7 +100,7 @@ def _of_services(application: Application, kind: FaultKind, by_target: TestsByVi
             hit(other).isdisjoint(needs(name)) for victim, other in permutations(victims, 2) for name in hit(victim)
         )
 
-    return sorted(by_target, key=lambda name: (len(needs(name)), name)), independent
+    return sorted(by_victim, key=lambda name: (len(needs(name)), name)), independent
 
 
 def _share_journey(application: Application, victims: Sequence[str]) -> bool:
@@ -108,13 +108,13 @@ def _share_journey(application: Application, victims: Sequence[str]) -> bool:
     return any(sum(application.may_need(entries, [victim]) for victim in victims) > 1 for entries in journeys)
 
 
-def _of_calls(application: Application, kind: FaultKind, by_target: TestsByVictim) -> tuple[list[str], Rule]:
+def _of_calls(application: Application, kind: FaultKind, by_victim: TestsByVictim) -> tuple[list[str], Rule]:
     """Return the calls in the order in which to group them, and the rule for which may share a fault.
 
     Calls may share a fault if none of their callers can reach another of the callers. In a blackhole, a path through
     one of the blocked calls does not count.
     """
-    calls = {victim: application.call(tests[0]) for victim, tests in by_target.items()}
+    calls = {victim: application.call(tests[0]) for victim, tests in by_victim.items()}
 
     def independent(victims: Sequence[str]) -> bool:
         shared = [calls[victim] for victim in victims]

@@ -207,8 +207,8 @@ def _by_call(names: Mapping[str, str], edges: Iterable[Edge]) -> Iterator[tuple[
     leads from a backend to the proxy in front of it, and is no call.
     """
     for edge in edges:
-        kind, _, probe_name = edge.target.rpartition(" ")
-        caller, dependency = names.get(edge.source), names.get(edge.target, probe_name)
+        kind, _, called = edge.target.rpartition(" ")
+        caller, dependency = names.get(edge.source), names.get(edge.target, called)
         is_known = kind in ("Service", "") or edge.target in names
         if caller and caller != dependency and is_known and not edge.external_only:
             yield (caller, dependency), edge
