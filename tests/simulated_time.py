@@ -94,12 +94,12 @@ class SimulatedProber:
 
     def start(self):
         try:
-            for target in self._config.targets:
+            for target in self._config.probes:
                 prepare(api.with_endpoint(target, self._config.api))
         except ValueError as error:
             raise ProberError(f"the simulated prober did not start: invalid configuration: {error}") from error
         self.path.parent.mkdir(mode=private_files.DIRECTORY_MODE, parents=True, exist_ok=True)
-        writer = Writer(self.path, self._config.targets)
+        writer = Writer(self.path, self._config.probes)
         self._began, self._stopped = writer.began, threading.Event()
         self._simulation = threading.Thread(target=self._simulate, args=[writer], name="simulated-prober", daemon=True)
         self._simulation.start()
@@ -113,7 +113,7 @@ class SimulatedProber:
             self._simulation.join()
 
     def _simulate(self, writer):
-        senders = [ProbeSender(target) for target in self._config.targets]
+        senders = [ProbeSender(target) for target in self._config.probes]
         with closing(writer):
             for sender, seq, due in due_probes(senders, self._began, self._stopped):
                 if due - self._began > self._config.max_duration_s:

@@ -193,6 +193,7 @@ def entered(
     __tracebackhide__ = True
     block, measured, run = record.block, record.measured, record.run
     fault = FaultBlock(record, clients)
+    block.expect_changes()  # the test may have threads or processes running already
     try:
         with recording, block.guarded(), ExitStack() as stack:
             stack.callback(_require_every_edge, run)
@@ -203,7 +204,6 @@ def entered(
                 block.require_sustainable()
                 if start:
                     fault._inject()
-                block.expect_changes()
                 yield fault
                 fault.stop()
     except (pytest.skip.Exception, pytest.xfail.Exception):

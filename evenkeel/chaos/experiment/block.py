@@ -99,7 +99,7 @@ class Block:
         self._earlier_entries: frozenset[int] = frozenset()  # in the journal, of enclosing blocks
         self._inner_runs: list[ExperimentRun] = []  # ended blocks that have left their wait for health to this one
         self._ended_by = ""  # the name of an exception, such as KeyboardInterrupt
-        self._stopped = self._has_ended = False
+        self._is_checked = self._stopped = self._has_ended = False
         self._endings = [
             ending
             for ending in by_type(run.fault.checks, Ending)
@@ -143,7 +143,8 @@ class Block:
 
     def prepare(self) -> None:
         with self._stack.step_lock:
-            self.check()
+            if not self._is_checked:
+                self.check()
             self.guard()
             self.observe()
             self.choose_victim()
@@ -153,6 +154,7 @@ class Block:
             progress.report(f"{self.run.experiment.name}: preflight and baseline")
             self._account_for_others()
             preparation.check(self.run)
+            self._is_checked = True
 
     def guard(self) -> None:
         """Start the watchdog, or share that of an enclosing block. Nothing may be changed before this."""

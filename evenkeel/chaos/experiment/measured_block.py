@@ -97,7 +97,7 @@ class MeasuredBlock:
             block.guard()
             block.observe()
             with block.step():
-                if run.settings.must_survive and isinstance(run.context.on, NamedNode | NamedZone):
+                if _must_hit(run):
                     _require_hit(run, selection.select(run.context, run.fault))
                 run.read_cpu_usage()  # other work on the machine is easiest to detect before the fault
                 if by_type(run.fault.checks, SingleLeader):
@@ -112,6 +112,8 @@ class MeasuredBlock:
         """Choose the victim, and wait for a new baseline if that has made a probe fail."""
         self.block.choose_victim()
         with self.block.step():
+            if _must_hit(self.run):  # its pods may have moved during the baseline
+                _require_hit(self.run, self.run.victim)
             self._controls = detection.read_baselines(self.run)
             self.run.read_cpu_usage()
             self.clients.await_baseline()
@@ -120,7 +122,7 @@ class MeasuredBlock:
     def recheck(self) -> None:
         """Check that the victim may still be hit, and that this still tests the application."""
         self.block.recheck()
-        if self.run.settings.must_survive:
+        if _must_hit(self.run):
             with self.block.step():
                 _require_hit(self.run, self.run.victim)
 
@@ -137,11 +139,15 @@ class MeasuredBlock:
 
     def wait_for_recovery(self, *, meanwhile: Callable[[], None] = lambda: None) -> None:
 
+        holds = probe_status.recovery_condition(self.clients)
+
         def poll() -> None:
+            nonlocal holds
+            holds = probe_status.recovery_condition(self.clients)  # the cluster may have relapsed
             self.run.cut_short |= bool(self.clients.prober.ended_early)
             meanwhile()
 
-        self.block.wait_for_recovery(until=probe_status.recovery_condition(self.clients), meanwhile=poll)
+        self.block.wait_for_recovery(until=lambda: holds(), meanwhile=poll)
         with self.block.step():
             self.run.read_cpu_usage()
             self._edges = edge_faults.finish(self.run) or self._edges
@@ -226,6 +232,11 @@ class MeasuredBlock:
             edges=self._edges or history.edges,
             api_writes=self._api_writes,
         )
+
+
+def _must_hit(run: ExperimentRun) -> bool:
+    """A block accepts a named node without the application's pods, but surviving its loss would show nothing."""
+    return run.settings.must_survive and isinstance(run.context.on, NamedNode | NamedZone)
 
 
 def _require_hit(run: ExperimentRun, victim: Victim) -> None:

@@ -62,10 +62,10 @@ def around_fault(run: ExperimentRun) -> Iterator[None]:
         )
     run.experiment = replace(run.experiment, healthy_within_s=0)
     block = Block(run, [stop_conditions.on_watchdog(run)])
+    block.expect_changes()
     with block.opened():
         block.prepare()
         block.start()
-        block.expect_changes()
         if not run.problems:
             yield
         block.roll_back()

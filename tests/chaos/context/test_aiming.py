@@ -15,6 +15,7 @@ from evenkeel.chaos.context.aim import Aim, LabelledPods, NamedNode, NamedPod, N
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring.baseline import Baseline
 from evenkeel.chaos.experiment.steps import consent, injection, preparation, selection
 from evenkeel.chaos.faults import catalogue, retries
 from evenkeel.chaos.faults.etcd import etcd
@@ -206,6 +207,19 @@ def test_an_application_does_not_survive_on_a_worker_that_it_does_not_use(api: F
     with pytest.raises(pytest.fail.Exception, match="has no Ready pod of Deployment reference/web"):
         chaos.assert_survives("node-drain", on="node/worker-3")
     assert api.cordoned() == []
+
+
+def test_a_node_that_the_application_leaves_during_the_baseline_is_not_drained(api, chaos, monkeypatch):
+    wait = Baseline.wait
+
+    def move_pods_and_wait(*arguments):
+        api.objects[f"{PODS}/web-1"]["spec"]["nodeName"] = "worker-2"
+        return wait(*arguments)
+
+    monkeypatch.setattr(Baseline, "wait", move_pods_and_wait)
+    with pytest.raises(pytest.fail.Exception, match="no longer serves Deployment reference/web"):
+        chaos.assert_survives("node-drain", on="node/worker-3")
+    assert not [change for change in api.changed if "nodes/" in change]
 
 
 def test_a_block_on_a_node_needs_no_application(api: FakeApi, chaos: Chaos) -> None:

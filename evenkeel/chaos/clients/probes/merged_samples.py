@@ -81,6 +81,8 @@ class MergedSamples:
                 writer.end()
         except Exception as error:  # the rest of the observation goes on, and reports this
             self.ended_early = f"{type(error).__name__}: {error}"
+            for pod in self._group.active:
+                pod.retire()
 
     def _round(self, writer: Writer) -> None:
         group, options, nodes = self._group, self._options, self._nodes()

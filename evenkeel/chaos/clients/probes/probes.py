@@ -72,7 +72,7 @@ class Probes:
         samples: Path | None = None,
         max_duration_s: float = LIFETIME_S,
     ) -> None:
-        self.started = clock.now()
+        self.started = self._created = clock.now()
         self.options = options
         self.groups: list[ProbePods] = []  # one pod can't send any number of requests
         self.prober: Prober | None = None
@@ -144,7 +144,7 @@ class Probes:
     def needs_restart(self, avoided: Collection[str]) -> bool:
         now = clock.now()
         is_lost = any(pod.node in avoided or pod.last_line_at <= now - MAX_LOG_AGE_S for pod in self.pods)
-        return is_lost or now >= self.started + RENEW_AFTER_S
+        return is_lost or now >= self._created + RENEW_AFTER_S
 
     def read_back(self, until: float) -> None:
         """Read the pods' whole logs up to the time `until`, including what they wrote while the API was down."""

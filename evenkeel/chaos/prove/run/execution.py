@@ -460,6 +460,7 @@ class Executor:
 @contextmanager
 def _taking_readings(block: Block) -> Iterator[None]:
     run = block.run
+    block.check()
     with block.step():
         objectives = own_traffic.await_objectives(run)
         run.read_cpu_usage()
