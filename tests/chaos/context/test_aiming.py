@@ -209,7 +209,7 @@ def test_an_application_does_not_survive_on_a_worker_that_it_does_not_use(api: F
     assert api.cordoned() == []
 
 
-def test_a_node_that_the_application_leaves_during_the_baseline_is_not_drained(api, chaos, monkeypatch):
+def test_a_node_that_the_application_leaves_during_the_baseline_is_not_drained(api, settings, request, monkeypatch):
     wait = Baseline.wait
 
     def move_pods_and_wait(*arguments):
@@ -218,7 +218,7 @@ def test_a_node_that_the_application_leaves_during_the_baseline_is_not_drained(a
 
     monkeypatch.setattr(Baseline, "wait", move_pods_and_wait)
     with pytest.raises(pytest.fail.Exception, match="no longer serves Deployment reference/web"):
-        chaos.assert_survives("node-drain", on="node/worker-3")
+        Chaos(settings, request).assert_survives("node-drain", on="node/worker-3")
     assert not [change for change in api.changed if "nodes/" in change]
 
 
