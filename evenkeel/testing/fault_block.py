@@ -205,7 +205,9 @@ def entered(
                 if start:
                     fault._inject()
                 yield fault
-                fault.stop()
+                fault._complete()
+                if measured is not None:
+                    measured.stop()
     except (pytest.skip.Exception, pytest.xfail.Exception):
         # A skip must not hide a failed rollback or a stop condition. Drop it then, to fail the test below.
         if not (run.problems or run.trigger or record.result().verdict == Verdict.FAIL):

@@ -32,9 +32,9 @@ def audits():
 """
 )
 LONG_OUTAGE = """
-from evenkeel.chaos.result import Check, Target
+from evenkeel.chaos.result import Check, RequestResult
 
-targets = [Target(name="app", kind="app", verdict="fail", budget_s=1)]
+targets = [RequestResult(name="app", kind="app", verdict="fail", budget_s=1)]
 checks = [Check(name="restart", verdict="pass")]
 healthy = "2026-01-01T00:00:00.000Z"
 runner.run = lambda name, *_: Result(name=name, verdict="fail", healthy=healthy, targets=targets, checks=checks)

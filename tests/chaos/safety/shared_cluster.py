@@ -35,6 +35,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.steps import preparation
+from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.faults.fault import experiment_of
 from evenkeel.chaos.faults.changes.patch import NamedObject, Patch
 from evenkeel.chaos.safety import lease

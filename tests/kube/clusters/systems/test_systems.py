@@ -117,7 +117,7 @@ def test_a_new_system_is_one_module_and_its_manifest(tmp_path: Path) -> None:
     (tmp_path / "valkey.yaml").write_text(systems()["redis"].manifest.read_text())
     program = (
         "import sys; from evenkeel.lab import systems; systems.__path__.append(sys.argv.pop(1));"
-        "from evenkeel.chaos.faults.catalogue import fault; print(fault('F-27').targets['valkey']);"
+        "from evenkeel.chaos.faults.catalogue import fault; print(fault('F-27').variants['valkey']);"
         "from evenkeel.cli.main import main; main()"
     )
     command = [sys.executable, "-c", program, str(tmp_path), "lab", "systems"]
