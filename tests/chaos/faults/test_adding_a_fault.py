@@ -34,12 +34,12 @@ class PodDelete(Fault):
 
     id = "F-99"
     title = "delete a pod"
-    targets = {"any": "the first by its name"}
+    variants = {"any": "the first by its name"}
     requirements = Requirements(
         permissions=(Permission("delete", "pods", "", APP_NAMESPACE), Permission("get", "pods", "", APP_NAMESPACE))
     )
 
-    def select(self, context, target):
+    def select(self, context, variant):
         return Victim.from_pods(app_pods.ready_pods(context)[0])
 
     def evidence(self, context, victim):
