@@ -9,6 +9,7 @@ import pytest
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.experiment import runner
+from evenkeel.chaos.safety.preflight import budget_violations, read_budgets
 from evenkeel.kube.rest import Rest
 from evenkeel.lab.lab import Lab
 from tests.chaos.own_files import python, terminate, write
@@ -34,6 +35,12 @@ def test_the_action_is_measured_verified_and_rolled_back(
     monkeypatch.setenv("EVENKEEL_STATE", str(tmp_path / "state"))
     context = ExperimentContext(lab, Rest.for_cluster(lab), parse("reference/web"))
     wait("the cluster is steady", lambda: not context.health_problems(), 90)
+    # After an earlier test's rollout, the budget allows nothing until the last pod of its revision is gone.
+    wait(
+        "the budget is current",
+        lambda: not budget_violations(read_budgets(context.rest, "reference"), context.app_pods()[:1]),
+        90,
+    )
     settings = runner.settings_for(
         lab, allow_disruption=True, policy=str(slow_host_policy), run_directory=str(tmp_path / "run")
     )
