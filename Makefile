@@ -22,7 +22,7 @@ unexport PYTHONDONTWRITEBYTECODE
 
 on_lab := $(filter lab,$(or $(CLUSTER),lab))
 
-.PHONY: help prober renderers keda setup run meanwhile chaos load reference test test-unit test-kind test-pythons nightly lint clean artifacts
+.PHONY: help prober renderers keda setup run meanwhile chaos load reference test test-unit test-kind nightly lint clean artifacts
 .PHONY: test-computing test-waiting test-timed test-lab
 help:
 	@printf '%s\n' \
@@ -38,8 +38,6 @@ help:
 	'              the quick tests, which need neither root nor a network (about 4 minutes on 2 cores)' \
 	'make test-kind' \
 	'              tests that break a kind cluster: the one of your current context, or one made for them' \
-	'make test-pythons' \
-	'              experiments and the safety tests on Python 3.12 to 3.14 of conda-forge (needs micromamba)' \
 	'make nightly [PART=NAME]' \
 	'              the long tests that make test leaves out (hours); CONTRIBUTING.md lists the parts' \
 	'make setup    prepare everything, run nothing; the program is then .venv/bin/evenkeel' \
@@ -175,10 +173,6 @@ test-lab: $(READY) prober
 # Never part of `make test`: it needs Docker or Podman, and breaks a cluster that may be yours.
 test-kind: $(READY) prober
 	$(PYTHON_HERE) -m pytest tests/kind tests/staging -m kind $(ARGS)
-
-# Part of `make nightly` too.
-test-pythons: $(READY) prober
-	$(PYTHON_HERE) -m pytest tests/portability/test_pythons.py $(ARGS)
 
 # What takes long on the lab, or needs a machine that does nothing else: load tests, and recoveries that must fail.
 nightly: setup

@@ -136,7 +136,7 @@ def _wait_until_ready(server: Server, processes: Mapping[str, subprocess.Popen[b
                 headers = {"Authorization": f"Bearer {server.token}"}
                 if pool.request("GET", f"{server.address}/readyz", headers=headers).status == 200:
                     return
-        except (urllib3.exceptions.HTTPError, OSError):
+        except urllib3.exceptions.HTTPError, OSError:
             pass
         time.sleep(0.2)
 

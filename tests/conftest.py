@@ -129,7 +129,7 @@ def _allow_rerun(item: pytest.Item) -> None:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_setup(item: pytest.Item) -> Generator[None, None, None]:
+def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
     meter.start()
     if item.get_closest_marker("kind") and item.config.option.markexpr != "kind":
         pytest.skip("it disrupts a kind cluster, which may be yours: run `make test-kind`")
@@ -159,7 +159,7 @@ def no_silent_skip(item: pytest.Item) -> Iterator[None]:
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
+def pytest_runtest_call(item: pytest.Item) -> Generator[None]:
     with no_silent_skip(item):
         return (yield)
 

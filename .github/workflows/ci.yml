@@ -20,18 +20,17 @@ jobs:
         with: {persist-credentials: false}
       - id: python
         uses: actions/setup-python@v6
-        with: {python-version: "3.11"} # the version that ruff and mypy are configured for
+        with: {python-version-file: .python-version}
       - run: make lint
         env:
           PYTHON: ${{ steps.python.outputs.python-path }}
 
   unit:
-    name: Unit tests (Python ${{ matrix.python }}, ${{ matrix.os }})
+    name: Unit tests (${{ matrix.os }})
     strategy:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest]
-        python: ["3.11", "3.12", "3.13", "3.14"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     permissions: {contents: read}
@@ -40,8 +39,7 @@ jobs:
         with: {persist-credentials: false}
       - id: python
         uses: actions/setup-python@v6
-        with:
-          python-version: ${{ matrix.python }}
+        with: {python-version-file: .python-version}
       - run: make test-unit
         env:
           PYTHON: ${{ steps.python.outputs.python-path }}
@@ -56,7 +54,7 @@ jobs:
         with: {persist-credentials: false}
       - id: python
         uses: actions/setup-python@v6
-        with: {python-version: "3.11"}
+        with: {python-version-file: .python-version}
       # The lab needs root. With CI=true, a test that can't start the lab fails instead of being skipped.
       - run: |
           sudo apt-get -q update

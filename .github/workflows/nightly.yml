@@ -22,7 +22,7 @@ jobs:
         with: {persist-credentials: false}
       - id: python
         uses: actions/setup-python@v6
-        with: {python-version: "3.11"}
+        with: {python-version-file: .python-version}
       # The lab needs root. With CI=true, a test that can't start the lab fails instead of being skipped.
       - run: |
           sudo apt-get -q update

@@ -25,7 +25,7 @@ jobs:
       - uses: actions/checkout@v6
         with: {persist-credentials: false}
       - uses: actions/setup-python@v6
-        with: {python-version: "3.13"}
+        with: {python-version-file: .python-version}
       - name: Check that the tag is the version of the package and of the chart
         run: |
           version="${GITHUB_REF_NAME#v}"

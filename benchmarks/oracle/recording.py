@@ -6,7 +6,7 @@ import gzip
 from collections import defaultdict
 from datetime import datetime
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -17,7 +17,6 @@ from evenkeel.kube.objects.workload import Deployment, StatefulSet
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.model.software.replication import STATE_ANNOTATION
 
-T = TypeVar("T")
 SUFFIX = ".json.gz"
 
 
@@ -88,5 +87,5 @@ def load(path: Path) -> Recording:
     return load_as(path, Recording)
 
 
-def load_as(path: Path, shape: type[T]) -> T:
+def load_as[T](path: Path, shape: type[T]) -> T:
     return msgspec.json.decode(gzip.decompress(path.read_bytes()), type=shape)

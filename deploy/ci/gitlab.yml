@@ -7,7 +7,7 @@
 # Evenkeel is not on PyPI: EVENKEEL_PACKAGE is the URL or absolute path of its wheel or source archive.
 # For the nightly job, create a pipeline schedule and a protected variable EVENKEEL_KUBECONFIG of type File.
 .evenkeel:
-  image: python:3.13-slim
+  image: python:3.15-slim
   variables:
     EVENKEEL_RUNS: $CI_PROJECT_DIR/evenkeel
   before_script:
@@ -19,7 +19,7 @@
 
 evenkeel:
   extends: .evenkeel
-  image: python:3.13 # has Git
+  image: python:3.15 # has Git
   variables:
     GIT_DEPTH: "0" # the history, for the merge base
   rules:

@@ -7,7 +7,7 @@ apiVersion: locust.io/v2
 kind: LocustTest
 metadata: {name: reference}
 spec:
-  image: docker.io/locustio/locust:2.47.0
+  image: docker.io/locustio/locust:2.49.0
   testFiles: {configMapRef: loadtests} # mounted at /lotest/src
   master:
     command: >-

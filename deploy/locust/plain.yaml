@@ -30,7 +30,7 @@ spec:
       terminationGracePeriodSeconds: 5
       containers:
         - name: locust
-          image: docker.io/locustio/locust:2.47.0
+          image: docker.io/locustio/locust:2.49.0
           imagePullPolicy: IfNotPresent
           args:
             - --locustfile=/lotest/src/locustfile.py
@@ -66,7 +66,7 @@ spec:
       terminationGracePeriodSeconds: 5
       containers:
         - name: locust
-          image: docker.io/locustio/locust:2.47.0
+          image: docker.io/locustio/locust:2.49.0
           imagePullPolicy: IfNotPresent
           args: [--locustfile=/lotest/src/locustfile.py, --worker, --master-host=locust-master]
           resources: {requests: {cpu: 100m, memory: 64Mi}, limits: {memory: 256Mi}}

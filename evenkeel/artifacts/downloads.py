@@ -64,7 +64,7 @@ def reachable(url: str) -> bool:
         urllib.request.urlopen(urllib.request.Request(url, method="HEAD"), timeout=_CONNECT_TIMEOUT_S).close()
     except urllib.error.HTTPError:
         return True
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return False
     return True
 

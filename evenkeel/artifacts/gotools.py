@@ -22,10 +22,10 @@ from evenkeel.artifacts.tools import ArtifactError, Progress, architecture, run_
 from evenkeel.base.cpus import usable_cpus
 
 # The toolchain that is downloaded from the module proxy if the host's Go is missing or too old.
-TOOLCHAIN = "1.26.8"
+TOOLCHAIN = "1.27.5"
 TOOLCHAIN_SHA256 = {
-    "amd64": "30c2b1bf7dcc88d3eb0a1364e47ddd9128edb3110a30e8a0ef61cd5856b31de7",
-    "arm64": "02b36b6787b3ac767668f630e2998df45a3b1f9ffee08d1bf3ef6487cd658d99",
+    "amd64": "4759eb3a2fe575e774414e1d470f4ba6306dabcd41721064d788ef09836a1476",
+    "arm64": "925e6c32e83fc4081e5728484cfb43feefb530e39d38ee355a9753dba7d0993e",
 }
 _PROXY = "https://proxy.golang.org"
 _PROGRESS_INTERVAL_S = 30.0

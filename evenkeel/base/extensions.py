@@ -5,9 +5,7 @@ from __future__ import annotations
 import pkgutil
 from importlib import import_module
 from types import ModuleType
-from typing import Any, TypeVar
-
-T = TypeVar("T")
+from typing import Any
 
 
 def collect(package: ModuleType, name: str) -> list[Any]:
@@ -20,7 +18,7 @@ def collect_by_key(package: ModuleType, name: str) -> dict[Any, Any]:
     return {key: value for dictionary in collect(package, name) for key, value in dictionary.items()}
 
 
-def collect_instances(package: ModuleType, model: type[T]) -> list[T]:
+def collect_instances[T](package: ModuleType, model: type[T]) -> list[T]:
     """Return the instances of `model` that the public modules of a package define, whatever they are called.
 
     Raises:

@@ -8,14 +8,11 @@ reappear. Resource versions only increase, so they reveal such responses.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Generic, TypeVar
 
 import msgspec
 
 from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.rest import POLL_TIMEOUT_S, WATCH_CACHE_QUERY, Rest, RestError
-
-T = TypeVar("T")
 
 
 class _Metadata(msgspec.Struct, rename="camel", frozen=True):
@@ -27,7 +24,7 @@ class _Object(msgspec.Struct):
     metadata: _Metadata = _Metadata()
 
 
-class CachedList(Generic[T]):
+class CachedList[T]:
     """A LIST request that is polled repeatedly and served from the watch cache."""
 
     def __init__(self, rest: Rest, path: str, kind: type[T], query: Mapping[str, str | int] | None = None) -> None:

@@ -38,7 +38,7 @@ class Response(msgspec.Struct, frozen=True):
         """The message of the Status object in the body, or an empty string if there is none."""
         try:
             return msgspec.json.decode(self.body, type=_Status).message
-        except (msgspec.MsgspecError, RecursionError):
+        except msgspec.MsgspecError, RecursionError:
             return ""
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterable
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -12,8 +12,6 @@ from evenkeel.kube import unstructured
 from evenkeel.kube.last_applied import LAST_APPLIED, compare_with_last_applied
 from evenkeel.kube.objects.base import INTERNAL_PREFIX, Kind, Object
 from evenkeel.kube.placeholders import is_placeholder
-
-T = TypeVar("T", bound=Object)
 
 
 class Problem(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):

@@ -35,7 +35,7 @@ def compare_with_last_applied(obj: Object, content: str) -> LastApplied:
     """Compare an object with `content`, its last-applied annotation. An invalid annotation gives no differences."""
     try:
         manifest = msgspec.json.decode(content)
-    except (msgspec.DecodeError, RecursionError):
+    except msgspec.DecodeError, RecursionError:
         return LastApplied()
     if not isinstance(manifest, dict):
         return LastApplied()

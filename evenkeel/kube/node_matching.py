@@ -104,6 +104,6 @@ def _matches_requirement(requirement: Requirement, labels: dict[str, str]) -> bo
     try:
         value = int(labels[requirement.key])
         bound = int((requirement.values or [""])[0])
-    except (KeyError, ValueError):
+    except KeyError, ValueError:
         return False
     return value > bound if requirement.operator == "Gt" else value < bound

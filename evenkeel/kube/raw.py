@@ -6,7 +6,6 @@ from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
 from email.utils import parsedate_to_datetime
 from functools import partial
-from typing import Generic, TypeVar
 from urllib.parse import urlencode
 
 import msgspec
@@ -18,7 +17,6 @@ from evenkeel.base.timing import clock
 from evenkeel.kube.client import Client, Response
 from evenkeel.kube.objects.base import ListMetadata
 
-T = TypeVar("T")
 JSON = "application/json"
 METADATA_ONLY_JSON = f"{JSON};as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
 BUSY_STATUSES = (429, 503)
@@ -35,7 +33,7 @@ class ResponseLimitError(HTTPError):
     """A response exceeded the limit that the message names. Retrying would not help."""
 
 
-class Page(msgspec.Struct, Generic[T]):
+class Page[T](msgspec.Struct):
     """One page of a LIST response. `items` is null in an empty metadata-only list."""
 
     items: list[T] | None = None

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from http import HTTPStatus
-from typing import Any, TypeVar
+from typing import Any
 from urllib.parse import quote, urlencode
 
 import msgspec
@@ -21,7 +21,6 @@ from evenkeel.kube.client import Client, Response, connect
 from evenkeel.kube.field_managers import EVENKEEL
 from evenkeel.kube.objects.base import ObjectList
 
-T = TypeVar("T")
 TIMEOUT_S = 5.0
 CONFLICT_TIMEOUT_S = 10.0  # for an object that others keep changing
 POLL_TIMEOUT_S = 1.0  # for callers that poll several times per second
@@ -104,7 +103,7 @@ class Rest:
             raise _status_error(method, path, response)
         return response.body
 
-    def get(
+    def get[T](
         self, path: str, kind: type[T], query: Mapping[str, str | int] | None = None, *, timeout_s: float = TIMEOUT_S
     ) -> T:
         """Send a GET request and decode the response as `kind`.
@@ -118,7 +117,7 @@ class Rest:
         except msgspec.MsgspecError as error:
             raise RestError(f"GET {path}: can't decode the response: {error}") from error
 
-    def items(
+    def items[T](
         self, path: str, kind: type[T], query: Mapping[str, str | int] | None = None, *, timeout_s: float = TIMEOUT_S
     ) -> list[T]:
         """Return the objects of a LIST request, without pagination.
@@ -129,7 +128,7 @@ class Rest:
         object_list: ObjectList[T] = self.get(path, ObjectList[kind], query, timeout_s=timeout_s)  # type: ignore[valid-type]
         return object_list.items
 
-    def readable_items(self, path: str, kind: type[T]) -> list[T]:
+    def readable_items[T](self, path: str, kind: type[T]) -> list[T]:
         """Return the objects of a LIST request, or none if it is forbidden or not served. Raises `RestError`."""
         try:
             return self.items(path, kind)
@@ -138,7 +137,7 @@ class Rest:
                 raise
             return []
 
-    def find(self, path: str, kind: type[T], *, timeout_s: float = TIMEOUT_S) -> T | None:
+    def find[T](self, path: str, kind: type[T], *, timeout_s: float = TIMEOUT_S) -> T | None:
         """Return the object at `path`, or None if it does not exist.
 
         Raises:
@@ -151,7 +150,7 @@ class Rest:
                 raise
             return None
 
-    def watch(
+    def watch[T](
         self, path: str, kind: type[T], query: Mapping[str, str | int], *, timeout_s: float = TIMEOUT_S
     ) -> Iterator[T]:
         """Yield watch events until the API server ends the watch, as set by `timeoutSeconds` in `query`.

@@ -25,8 +25,8 @@ class Tls(msgspec.Struct, frozen=True, kw_only=True):
             OSError: A file is missing or invalid (`ssl.SSLError` is a subclass).
         """
         context = ssl.create_default_context(cafile=self.ca_file, cadata=self.ca_data)
-        # Verify as Go does, on every Python: older clusters' certificates have no key identifiers, which Python 3.13
-        # began to require, and the trusted authority may be an intermediate one.
+        # Verify as Go does: older clusters' certificates have no key identifiers, which Python requires by default,
+        # and the trusted authority may be an intermediate one.
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
         context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         if not self.verify:

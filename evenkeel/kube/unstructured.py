@@ -79,7 +79,7 @@ def parse_embedded_yaml(content: str) -> list[Any]:
     """Return the documents of YAML that is embedded in an object, or an empty list if it is invalid."""
     try:
         return [value for value, _ in kubernetes_yaml.load_documents(content)]
-    except (yaml.YAMLError, RecursionError):
+    except yaml.YAMLError, RecursionError:
         return []
 
 

@@ -3,14 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypeVar
 
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.lab.artifacts import Artifacts
 from evenkeel.lab.layout import STATIC_PODS, LabHome, LabNode, Machine, Topology
 from evenkeel.lab.timings import TIMINGS
-
-_MachineT = TypeVar("_MachineT", bound=Machine)
 
 
 class LabSpec:
@@ -42,7 +39,7 @@ class LabSpec:
         return _find_machine("balancer", name, self.balancers)
 
 
-def _find_machine(kind: str, name: str, machines: Sequence[_MachineT]) -> _MachineT:
+def _find_machine[MachineT: Machine](kind: str, name: str, machines: Sequence[MachineT]) -> MachineT:
     """Return the machine with this name, or raise a `ClusterError` that lists the valid names."""
     by_name = {machine.name: machine for machine in machines}
     if name not in by_name:

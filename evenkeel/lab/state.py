@@ -35,7 +35,7 @@ def load(lab: LabHome) -> LabSpec | None:
     """Return the specification of the lab that has finished starting, or None if there is none."""
     try:
         state = msgspec.json.decode(lab.state.read_bytes(), type=_State, dec_hook=lambda _, text: Path(text))
-    except (FileNotFoundError, msgspec.MsgspecError):
+    except FileNotFoundError, msgspec.MsgspecError:
         # Missing, or written by another version. Its processes are then found through its cgroup.
         return None
     return LabSpec(lab, state.topology, state.artifacts) if state.complete else None

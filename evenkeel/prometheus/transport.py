@@ -148,7 +148,7 @@ def _reject_own_credentials(config: MonitoringServer) -> None:
 
 
 def _tls_context(config: MonitoringServer) -> ssl.SSLContext:
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # without the strict flag that 3.13's default context has
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # without the strict flag of the default context
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     if config.insecure_skip_verify:
         warnings.filterwarnings("once", category=InsecureRequestWarning)  # or urllib3 warns at every request
@@ -242,7 +242,7 @@ def _error_text(response: requests.Response) -> str:
     try:
         body = response.json()
         return quote(response, str(body.get("error") or body.get("message") or ""))
-    except (ValueError, AttributeError, RecursionError):
+    except ValueError, AttributeError, RecursionError:
         return ""
 
 

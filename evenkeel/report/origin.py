@@ -42,7 +42,7 @@ def collect(manifests: Sequence[str] = (), approved_by: str = "") -> Origin:
 def _user() -> str:
     try:
         return next((os.environ[name] for name in CI_USER_VARIABLES if os.environ.get(name)), "") or getpass.getuser()
-    except (KeyError, OSError):  # a container whose user has no name
+    except KeyError, OSError:  # a container whose user has no name
         return str(os.getuid()) if hasattr(os, "getuid") else "?"
 
 

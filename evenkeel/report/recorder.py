@@ -18,7 +18,7 @@ from __future__ import annotations
 from collections.abc import Generator, Iterable
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 import msgspec
 import pytest
@@ -53,8 +53,6 @@ _UNFINISHED = Control(
     reason="the run was interrupted",
 )
 """Shows an interruption that left no control unevaluated, in the formats that list nothing but results."""
-
-T = TypeVar("T", bound=msgspec.Struct)
 
 
 @pytest.hookimpl(trylast=True)
@@ -299,7 +297,7 @@ class Recorder:
         self.writer.set_header(self.config.stash.get(HEADER_KEY, RunHeader()))
         summarize(self.run)
 
-    def _convert_result(self, result: Any, kind: type[T]) -> T:
+    def _convert_result[T: msgspec.Struct](self, result: Any, kind: type[T]) -> T:
         """Convert a test's result to `kind`. An invalid one keeps its name and gets the verdict `unknown`."""
         try:
             return msgspec.convert(result, kind)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
-from typing import TypeVar
 
 from msgspec.structs import replace
 
@@ -14,7 +13,6 @@ from evenkeel.base.result.model import Cluster, Control, Finding, Run, Summary, 
 from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.report import environments
 
-_Fact = TypeVar("_Fact", Finding, Row)
 _NOT_IN_GATE = "it was evaluated only in environments that do not gate"
 
 
@@ -64,7 +62,7 @@ def combine(runs: Sequence[Run], exit_code: int) -> Run:
     )
 
 
-def _in_environment(facts: Iterable[_Fact], run: Run) -> list[_Fact]:
+def _in_environment[Fact: (Finding, Row)](facts: Iterable[Fact], run: Run) -> list[Fact]:
     return [replace(fact, environment=run.cluster.environment, report_only=not run.cluster.gates) for fact in facts]
 
 

@@ -15,7 +15,6 @@ from collections.abc import Iterator
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import TypeVar
 from urllib.parse import quote
 
 import msgspec
@@ -136,9 +135,6 @@ class RunHeader(msgspec.Struct):
     summary: Summary = Summary()
 
 
-T = TypeVar("T", Run, RunHeader)
-
-
 def read_run(file: Path) -> Run:
     """Read a run.json.
 
@@ -172,7 +168,7 @@ def read_file(file: Path) -> bytes:
     return raw
 
 
-def decode_run(content: bytes, name: object, kind: type[T]) -> T:
+def decode_run[T: (Run, RunHeader)](content: bytes, name: object, kind: type[T]) -> T:
     """Decode run.json as `kind`. `name` identifies the file in error messages.
 
     Raises:

@@ -25,7 +25,7 @@ _EXTENDED_HEADERS = (
 )
 _DAMAGE = (tarfile.TarError, zipfile.BadZipFile, gzip.BadGzipFile, lzma.LZMAError, zlib.error, EOFError, ValueError)
 
-Entries = Generator[tuple[str, IO[bytes] | gzip.GzipFile | None], None, None]
+Entries = Generator[tuple[str, IO[bytes] | gzip.GzipFile | None]]
 """The name and the content of each entry of an archive. Directories, links and devices have no content."""
 
 

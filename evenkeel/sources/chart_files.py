@@ -54,7 +54,7 @@ def metadata(contents: Mapping[str, bytes], name: str = "Chart.yaml") -> dict[st
         if "*" in text and (node := next(yaml.compose_all(text, _TextLoader), None)):
             bounded_yaml.check_aliases(node)
         value = next(yaml.load_all(text, _TextLoader), None)
-    except (yaml.YAMLError, UnicodeDecodeError):
+    except yaml.YAMLError, UnicodeDecodeError:
         return {}
     return value if isinstance(value, dict) else {}
 

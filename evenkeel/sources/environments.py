@@ -98,7 +98,7 @@ def discover(paths: Sequence[str | Path], options: RenderOptions) -> list[Enviro
     if archive is None:
         try:
             return with_siblings(_read(files, stdin_text, options))
-        except RecursionError:  # before Python 3.12, `os.walk` is recursive
+        except RecursionError:
             raise OSError("the input is nested too deeply to be read; audit a part of it") from None
     if len(paths) > 1:
         raise OSError(f"{archive}: an archive can't be combined with other paths; audit it by itself")

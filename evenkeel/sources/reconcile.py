@@ -123,7 +123,7 @@ def _matches_template(template: object, value: object) -> bool:
     if isinstance(template, dict) and isinstance(value, dict):
         return template.keys() == value.keys() and all(_matches_template(template[key], value[key]) for key in value)
     if isinstance(template, list) and isinstance(value, list):
-        return len(template) == len(value) and all(map(_matches_template, template, value))
+        return len(template) == len(value) and all(map(_matches_template, template, value, strict=True))
     return template == value or (isinstance(template, str) and "${" in template)
 
 

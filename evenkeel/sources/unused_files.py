@@ -65,7 +65,7 @@ def is_for_another_program(repository: Repository, file: Path) -> bool:
         if not _MAY_BE_TAG.search(text) or _API_VERSION.search(text) or _mentions_workload(text):
             return False
         return not has_type_keys(text)
-    except (SourceError, yaml.YAMLError):
+    except SourceError, yaml.YAMLError:
         return False
 
 

@@ -72,7 +72,7 @@ def _parse(content: bytes) -> tuple[Any, list[dict[str, Any]]]:
 
     try:
         return json.loads(content.decode("utf-8-sig", errors="replace"), object_hook=collect), mappings
-    except (ValueError, RecursionError):
+    except ValueError, RecursionError:
         raise SourceError(f"the {FILE_NAME} of a chart is not valid JSON; correct it") from None
 
 

@@ -51,7 +51,6 @@ from evenkeel.prometheus.client import InstantSample
 from evenkeel.testing import aiming, changes, controls, load_outcome
 from evenkeel.testing.block_record import BlockRecord
 from evenkeel.testing.clients import (
-    AnyClient,
     Client,
     FunctionClient,
     Journey,
@@ -349,7 +348,7 @@ class Chaos:
         finally:
             record.close(self._request.node, self._clients)
 
-    def _client(self, client: AnyClient) -> AbstractContextManager[AnyClient]:
+    def _client[AnyClient: Client](self, client: AnyClient) -> AbstractContextManager[AnyClient]:
         return self._with_check.expect(f"client {client.name}", running(client, self._clients, self._faults))
 
     def probe(self, service: str, request: str | None = None) -> AbstractContextManager[Client]:

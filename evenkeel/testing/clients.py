@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
-from typing import Protocol, Self, TypeVar
+from typing import Protocol, Self
 
 import pytest
 from msgspec.structs import replace
@@ -35,9 +35,6 @@ from evenkeel.chaos.history.calls import Call, CallHistory, by_name
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.writes import DUPLICATED, LOST
-
-T = TypeVar("T")
-AnyClient = TypeVar("AnyClient", bound="Client")
 
 POLL_S = 0.05
 MIN_WARM_UP_S = 3.0
@@ -185,11 +182,11 @@ class Figures:
         times = None if self._fault is None else replace(self._fault.times)  # another thread may go on with the fault
         return figures.span_of(self._read(wait), times)
 
-    def _figure(self, name: str, compute: Callable[[Span], T]) -> T:
+    def _figure[T](self, name: str, compute: Callable[[Span], T]) -> T:
         __tracebackhide__ = True
         return self._measured(name, lambda: compute(self._span(wait=True)))
 
-    def _measured(self, name: str, compute: Callable[[], T]) -> T:
+    def _measured[T](self, name: str, compute: Callable[[], T]) -> T:
         __tracebackhide__ = True
         try:
             return compute()
@@ -412,7 +409,9 @@ class LocustClient(Client):
 
 
 @contextmanager
-def running(client: AnyClient, clients: list[Client], faults: Sequence[FaultTimes] = ()) -> Iterator[AnyClient]:
+def running[AnyClient: Client](
+    client: AnyClient, clients: list[Client], faults: Sequence[FaultTimes] = ()
+) -> Iterator[AnyClient]:
     """Run `client` during a `with` statement, and add it to `clients` after its warm-up.
 
     A normal exit waits for the calls in flight, whereas an exception stops the client at once. `faults` is a list to

@@ -208,7 +208,7 @@ def entered(
                 fault._complete()
                 if measured is not None:
                     measured.stop()
-    except (pytest.skip.Exception, pytest.xfail.Exception):
+    except pytest.skip.Exception, pytest.xfail.Exception:
         # A skip must not hide a failed rollback or a stop condition. Drop it then, to fail the test below.
         if not (run.problems or run.trigger or record.result().verdict == Verdict.FAIL):
             raise

@@ -8,14 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Generic, NamedTuple, NoReturn, TypeVar
+from typing import Any, NamedTuple, NoReturn
 
 import pytest
 
 from evenkeel.audit.expect import Expect, NotMeasuredError
 from evenkeel.base.result.model import Verdict
-
-T = TypeVar("T")
 
 
 class Reading(NamedTuple):
@@ -69,7 +67,7 @@ class Figure:
 
 
 @dataclass(frozen=True)
-class Named(Generic[T]):
+class Named[T]:
     """A descriptor that gives a readable attribute name to a probe, check or figure of run.json.
 
     For example, with `api_reads = Named(probes, "api-read")`, reading `outcome.api_reads` calls

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import closing
-from typing import TypeVar, overload
+from typing import overload
 
 import pytest
 
@@ -13,17 +13,15 @@ from evenkeel.base.confidentiality import free_text
 from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.functions.caller import Attempt, Caller, is_unfinished, name_of
 
-T = TypeVar("T")
-
 POLL_S = 0.25
 MIN_POLLS = 20
 _ENDS_THE_TEST = (KeyboardInterrupt, SystemExit, pytest.exit.Exception, pytest.skip.Exception, pytest.xfail.Exception)
 
 
 @overload
-def eventually(condition: Callable[[], Awaitable[T | None]], *, within_s: float) -> T: ...
+def eventually[T](condition: Callable[[], Awaitable[T | None]], *, within_s: float) -> T: ...
 @overload
-def eventually(condition: Callable[[], T | None], *, within_s: float) -> T: ...
+def eventually[T](condition: Callable[[], T | None], *, within_s: float) -> T: ...
 def eventually(condition: Callable[[], object], *, within_s: float) -> object:
     """Call `condition` until it returns a true value, and return that value.
 
@@ -56,9 +54,9 @@ def eventually(condition: Callable[[], object], *, within_s: float) -> object:
 
 
 @overload
-def consistently(condition: Callable[[], Awaitable[T | None]], *, for_s: float, timeout_s: float = 5) -> T: ...
+def consistently[T](condition: Callable[[], Awaitable[T | None]], *, for_s: float, timeout_s: float = 5) -> T: ...
 @overload
-def consistently(condition: Callable[[], T | None], *, for_s: float, timeout_s: float = 5) -> T: ...
+def consistently[T](condition: Callable[[], T | None], *, for_s: float, timeout_s: float = 5) -> T: ...
 def consistently(condition: Callable[[], object], *, for_s: float, timeout_s: float = 5) -> object:
     """Call `condition` repeatedly for `for_s` seconds, and return its last value if all values were true.
 

@@ -4,11 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
-from typing import TypeVar
 
 import pytest
-
-T = TypeVar("T")
 
 
 class WithCheck:
@@ -17,7 +14,7 @@ class WithCheck:
     def __init__(self) -> None:
         self._pending: list[str] = []
 
-    def expect(self, name: str, block: AbstractContextManager[T]) -> AbstractContextManager[T]:
+    def expect[T](self, name: str, block: AbstractContextManager[T]) -> AbstractContextManager[T]:
         pending = self._pending
         pending.append(name)
 

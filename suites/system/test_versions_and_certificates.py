@@ -83,7 +83,7 @@ def _latest_expiry(bundle: str | None) -> datetime | None:
     try:
         pem = base64.b64decode(bundle, validate=True)
         return max(certificate.not_valid_after_utc for certificate in x509.load_pem_x509_certificates(pem))
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         return None
 
 

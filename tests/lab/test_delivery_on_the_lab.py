@@ -84,7 +84,7 @@ def releases(access: SystemAccess) -> tuple[str, str]:
             versions.append(
                 run_kubectl("get", "configmap", "settings", "--namespace=orders", "--output=jsonpath={.data.release}")
             )
-        except (AssertionError, RestError):
+        except AssertionError, RestError:
             versions.append("")
     return versions[0], versions[1]
 

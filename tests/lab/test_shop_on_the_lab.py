@@ -57,7 +57,7 @@ class Client:
                 request = urllib.request.Request(f"{self.url}/orders/tea", b"", headers)
                 with urllib.request.urlopen(request, timeout=5) as answer:
                     return dict(json.load(answer))
-            except (OSError, HTTPException):
+            except OSError, HTTPException:
                 self.refused += 1
         raise AssertionError(f"no order was taken for {timeout_s:.0f} s")
 

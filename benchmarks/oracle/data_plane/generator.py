@@ -5,9 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 from random import Random
-from typing import TypeVar
 
-T = TypeVar("T")
 SERVICES_PER_SEED = 20
 
 
@@ -87,7 +85,7 @@ def generate(seed: int) -> list[Service]:
 
 
 def _service(rng: Random, name: str) -> Service:
-    def draw(weights: dict[T, int]) -> T:
+    def draw[T](weights: dict[T, int]) -> T:
         return rng.choices(list(weights), list(weights.values()))[0]
 
     entry = draw({Entry.HTTP: 4, Entry.GRPC: 2, Entry.INGRESS: 2, Entry.HTTP_ROUTE: 2})

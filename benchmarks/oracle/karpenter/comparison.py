@@ -50,7 +50,7 @@ class Compared:
 
 def compare(recorded: Rotations) -> list[Compared]:
     """Run the simulator on the recorded cluster, with the default profile."""
-    runs = list(map(_without_negligible_outages, recorded.cluster.runs, recorded.rotations))
+    runs = list(map(_without_negligible_outages, recorded.cluster.runs, recorded.rotations, strict=False))
     return [
         Compared(cell, [rotation.services[cell.service] for rotation in recorded.rotations])
         for cell in comparison.compare(replace(recorded.cluster, runs=runs))

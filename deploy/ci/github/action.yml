@@ -27,7 +27,7 @@ runs:
   using: composite
   steps:
     - uses: actions/setup-python@v6
-      with: {python-version: "3.13"}
+      with: {python-version: "3.15"}
     - id: audit
       shell: bash
       env:

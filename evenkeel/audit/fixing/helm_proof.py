@@ -113,7 +113,7 @@ class ValuesFinder:
                 return text if proof.follows_release() else None
             finally:
                 file.unlink()
-        except (EditError, SourceError):
+        except EditError, SourceError:
             return None
 
 
@@ -387,5 +387,9 @@ def _contains(actual: Any, expected: Any) -> bool:
     if isinstance(expected, dict):
         return isinstance(actual, dict) and all(_contains(actual.get(name), value) for name, value in expected.items())
     if isinstance(expected, list):
-        return isinstance(actual, list) and len(actual) == len(expected) and all(map(_contains, actual, expected))
+        return (
+            isinstance(actual, list)
+            and len(actual) == len(expected)
+            and all(map(_contains, actual, expected, strict=True))
+        )
     return expected is not None and bool(actual == expected)

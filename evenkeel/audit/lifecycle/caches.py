@@ -89,8 +89,8 @@ def check_operator_resources(view: View, expect: Expect) -> None:
     }
     for replication in view.list_objects(RedisReplication):
         members.check_spec_field(replication, "clusterSize", MIN_REDUNDANT_MEMBERS, expect, role="replica")
-        if sentinel := sentinels.get(replication.key):
-            members.check_spec_field(sentinel, "clusterSize", quorum, expect, role="sentinel", needs_quorum=True)
+        if resource := sentinels.get(replication.key):
+            members.check_spec_field(resource, "clusterSize", quorum, expect, role="sentinel", needs_quorum=True)
         elif integer(replication.spec, "sentinel.size"):
             members.check_spec_field(replication, "sentinel.size", quorum, expect, role="sentinel", needs_quorum=True)
         else:

@@ -5,14 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
-from typing import Any, TypeVar
+from typing import Any
 
 from evenkeel.audit.expect import Expect
 from evenkeel.kube.objects.delivery import VelaApplication
 from evenkeel.kube.snapshot.views.workloads import ARGO_HOOK_ANNOTATION, HELM_HOOK_ANNOTATION, Workload
 from evenkeel.kube.unstructured import mapping, mappings, text, texts
 
-K = TypeVar("K")
 SYNC_WAVE_ANNOTATION = "argocd.argoproj.io/sync-wave"
 HOOK_PHASE_ORDER = {"PreSync": -1, "pre-install": -1, "PostSync": 1, "post-install": 1, "SyncFail": 1}
 INTEGER_PATTERN = re.compile(r"[+-]?\d+")
@@ -24,7 +23,7 @@ _WAIT_COMMAND = re.compile(
 )
 
 
-def find_cycle(graph: Mapping[K, Iterable[K]]) -> list[K]:
+def find_cycle[K](graph: Mapping[K, Iterable[K]]) -> list[K]:
     """Return a dependency cycle, each node before its dependency and the first repeated at the end, or []."""
     try:
         TopologicalSorter(graph).prepare()

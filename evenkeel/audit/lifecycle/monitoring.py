@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -21,7 +21,6 @@ from evenkeel.kube.snapshot.views.workloads import all_workloads
 from evenkeel.kube.unstructured import mapping, mappings, parse_embedded_yaml, text, texts
 
 Monitor = ServiceMonitor | PodMonitor
-T = TypeVar("T", bound=Object)
 ALERTMANAGER_OPERATED_SERVICE = "alertmanager-operated"  # the operator's own Service, in no manifest
 NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name"  # every namespace gets it
 KUBERNETES_SERVICE = Service(
@@ -173,7 +172,7 @@ def selected_pod_specs(snapshot: Snapshot, monitor: PodMonitor) -> list[PodSpec]
     return templates + [pod.spec for pod in pods if selectors.matches(selector, pod.labels)]
 
 
-def _list_in_namespaces(snapshot: Snapshot, model: type[T], scope: set[str] | None) -> Sequence[T]:
+def _list_in_namespaces[T: Object](snapshot: Snapshot, model: type[T], scope: set[str] | None) -> Sequence[T]:
     """Return the objects in the namespaces of `scope`, or in all namespaces if it is None."""
     if scope is None:
         return snapshot.list_objects(model)

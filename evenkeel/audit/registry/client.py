@@ -93,7 +93,7 @@ def _check(image: str, session: requests.Session, config: DockerConfig, unreacha
             return _ask(reference, session, config)
         except requests.ConnectTimeout:
             unreachable.add(reference.registry)
-        except (OSError, ValueError, urllib3.exceptions.HTTPError):  # their messages may quote a header
+        except OSError, ValueError, urllib3.exceptions.HTTPError:  # their messages may quote a header
             pass
     return _unknown(f"{reference.registry} is not reachable")
 

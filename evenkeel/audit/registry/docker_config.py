@@ -91,6 +91,6 @@ def _ask_helper(name: str, server: str) -> str:
             [program, "get"], input=server.encode(), capture_output=True, timeout=HELPER_TIMEOUT_S, check=True, cwd="/"
         )
         output = msgspec.json.decode(done.stdout, type=_HelperOutput)
-    except (OSError, subprocess.SubprocessError, msgspec.DecodeError):
+    except OSError, subprocess.SubprocessError, msgspec.DecodeError:
         return ""
     return _encode(output.username, output.secret)

@@ -337,7 +337,7 @@ def _is_opaque(file: Path) -> bool:
     """Return whether kubectl may find objects in a file that can't be read or parsed here."""
     try:
         text = read_text(file)
-    except (OSError, LimitError):
+    except OSError, LimitError:
         return os.path.lexists(file)
     if not may_spell_type_keys(text) or not plain.parse_text(Repository(file.parent), file, text).gaps:
         return False

@@ -80,7 +80,7 @@ def unenforced_schemas(tree: BaseTree, environments: Sequence[Environment]) -> I
 def _schema(root: Path, file: Path) -> bytes:
     try:
         return sandbox.Quota().read(file, root)
-    except (OSError, SourceError):  # there is none, or its chart is a gap
+    except OSError, SourceError:  # there is none, or its chart is a gap
         return b""
 
 

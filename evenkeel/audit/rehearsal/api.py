@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ssl
 from collections.abc import Iterator, Mapping
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 import urllib3
@@ -13,7 +13,6 @@ from urllib3.exceptions import HTTPError
 from evenkeel.kube.objects.base import Object, ObjectList
 from evenkeel.kube.objects.pod import Pod
 
-T = TypeVar("T", bound=Object)
 Manifest = dict[str, Any]
 
 LOOPBACK = "127.0.0.1"
@@ -116,7 +115,7 @@ class Api:
         items: list[Manifest] = msgspec.json.decode(self.request("GET", path(kind)))["items"]
         return items
 
-    def list(self, model: type[T]) -> ObjectList[T]:
+    def list[T: Object](self, model: type[T]) -> ObjectList[T]:
         """Return all objects of a built-in kind."""
         response = self.request("GET", path(model.__name__))
         return msgspec.json.decode(response, type=ObjectList[model])  # type: ignore[valid-type]

@@ -9,7 +9,6 @@ from __future__ import annotations
 import uuid
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import TypeVar
 
 from evenkeel.audit.rehearsal import manifests
 from evenkeel.audit.rehearsal.api import (
@@ -36,7 +35,6 @@ from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, Re
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.kube.snapshot.views import indexes
 
-T = TypeVar("T", bound=Object)
 Key = tuple[str, str, str]  # kind, namespace, name
 
 COPIED_MODELS: tuple[type[Object], ...] = (
@@ -149,7 +147,9 @@ class _Loader:
             if priority_class.global_default and _key(priority_class) in self._created:
                 self._api.patch(priority_class, {"globalDefault": True})
 
-    def _copy(self, model: type[T], convert: Callable[[T], Manifest], keep: Callable[[T], bool] | None = None) -> None:
+    def _copy[T: Object](
+        self, model: type[T], convert: Callable[[T], Manifest], keep: Callable[[T], bool] | None = None
+    ) -> None:
         sources = [source for source in self._snapshot.list_objects(model) if keep is None or keep(source)]
         map_in_threads(lambda source: self._create(convert(source), source), sources, PARALLEL_REQUESTS)
 
@@ -268,7 +268,7 @@ def _owner_key(obj: Object) -> Key:
     return ("", "", "") if owner is None else (owner.kind, obj.namespace, owner.name)
 
 
-def _by_owner(objects: Iterable[T]) -> dict[Key, Sequence[T]]:
+def _by_owner[T: Object](objects: Iterable[T]) -> dict[Key, Sequence[T]]:
     groups: dict[Key, list[T]] = defaultdict(list)
     for obj in objects:
         groups[_owner_key(obj)].append(obj)

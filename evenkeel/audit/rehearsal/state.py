@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from threading import RLock, Thread
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 import msgspec
 
@@ -16,7 +16,6 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import PodDisruptionBudget, ResourceQuota
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet
 
-T = TypeVar("T", bound=Object)
 WorkloadObject = Deployment | StatefulSet | DaemonSet | ReplicaSet | ReplicationController
 WORKLOAD_MODELS: tuple[type[WorkloadObject], ...] = (
     Deployment,
@@ -58,12 +57,12 @@ class ClusterState:
                 self._store(obj, deleted=False)
             Thread(target=self._follow, args=(model, listed.metadata.resource_version), daemon=True).start()
 
-    def list(self, model: type[T]) -> tuple[T, ...]:
+    def list[T: Object](self, model: type[T]) -> tuple[T, ...]:
         """Return the objects of a watched kind."""
         with self.lock:
             return cast("tuple[T, ...]", tuple(self._objects[model].values()))
 
-    def get(self, model: type[T], namespace: str, name: str) -> T | None:
+    def get[T: Object](self, model: type[T], namespace: str, name: str) -> T | None:
         """Return the named object of a watched kind, or None."""
         return cast("T | None", self._objects[model].get((namespace, name)))
 

@@ -3,13 +3,10 @@
 from __future__ import annotations
 
 from functools import cached_property
-from typing import TypeVar
 
 import msgspec
 
 from evenkeel.kube.snapshot.snapshot import NotApplicable, Unreadable, View
-
-T = TypeVar("T")
 
 
 class Member(msgspec.Struct, frozen=True, kw_only=True):
@@ -85,7 +82,7 @@ class Etcd(View):
         NotApplicable: The provider manages etcd.
     """
 
-    def _query(self, evidence: str, shape: type[T]) -> T:
+    def _query[T](self, evidence: str, shape: type[T]) -> T:
         if self.profile.control_plane == "hidden":
             raise NotApplicable(f"profile {self.profile.name}: the provider runs etcd, so it is not checked")
         try:

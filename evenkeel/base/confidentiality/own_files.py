@@ -41,7 +41,7 @@ class Signature:
                     content = gzip.GzipFile(fileobj=file).read(_UNPACKED_BYTES)
                 else:
                     content = file.read(min(os.fstat(file.fileno()).st_size, MAX_RESPONSE_MIB.value * MIB))
-        except (OSError, EOFError, zlib.error):
+        except OSError, EOFError, zlib.error:
             return False
         return re.search(self.pattern, content) is not None
 

@@ -53,7 +53,7 @@ def read_git_file(file: Path) -> str:
     """Return the text of a file in a Git directory, or an empty string if it can't be read or exceeds 1 MiB."""
     try:
         return (bounded_file.read_regular_file(Path(os.path.realpath(file)), MIB) or b"").decode(errors="replace")
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ""
 
 

@@ -36,7 +36,7 @@ def contains(root: Path, path: Path) -> bool:
     """
     try:
         return ".git" not in (part.lower() for part in path.resolve().relative_to(root).parts)
-    except (OSError, RuntimeError, ValueError):  # outside the root, a loop of links, or a NUL in the name
+    except OSError, RuntimeError, ValueError:  # outside the root, a loop of links, or a NUL in the name
         return False
 
 

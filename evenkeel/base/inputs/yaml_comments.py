@@ -10,6 +10,8 @@ def find(text: str) -> dict[int, str]:
     comments = {}
     line = end = 0
     for token in yaml.scan(text, Loader=yaml.SafeLoader):
+        assert token.start_mark is not None
+        assert token.end_mark is not None
         for offset, between_tokens in enumerate(text[end : token.start_mark.index].split("\n")):
             if "#" in between_tokens:
                 comments[line + offset] = between_tokens[between_tokens.index("#") :].rstrip()

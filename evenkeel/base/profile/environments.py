@@ -150,7 +150,8 @@ class DeclaredEnvironment(DeclaredSource, frozen=True):
         )
         # Keep the original object if nothing changed: msgspec omits a default by identity, not by equality.
         kind = self.kind if kind == self.kind else kind
-        return DeclaredEnvironment(**settings | {"sources": _with_one_path(self._own_sources, locate), "kind": kind})
+        settings.update(sources=_with_one_path(self._own_sources, locate), kind=kind)
+        return DeclaredEnvironment(**settings)
 
     def has_namespace(self, name: str) -> bool:
         """Return whether `namespaces` leaves this one in."""

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import json
 import re
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
-
-T = TypeVar("T")
 
 EVENTS = {  # by the text of a phase
     r"(?P<subject>\S+) answers again": "answers-again",
@@ -28,14 +26,14 @@ EVENTS = {  # by the text of a phase
 COMPONENT = re.compile(r"another (?:member of )?(\S+) (?:leads|has the balanced address)")
 
 
-def decode(content: bytes, kind: type[T]) -> T:
+def decode[T](content: bytes, kind: type[T]) -> T:
     """Decode a run.json, or a part of one, that any version has written. Raises `msgspec.DecodeError`."""
     try:
         return msgspec.json.decode(content, type=kind)
     except msgspec.ValidationError as invalid:
         try:
             completed = json.loads(content, object_hook=_completed)
-        except (ValueError, RecursionError):
+        except ValueError, RecursionError:
             raise invalid from None
         return msgspec.convert(completed, kind, str_keys=True)
 

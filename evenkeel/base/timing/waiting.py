@@ -8,12 +8,8 @@ from concurrent.futures import FIRST_EXCEPTION, Future, ThreadPoolExecutor, wait
 from contextlib import suppress
 from math import inf
 from threading import Thread
-from typing import TypeVar
 
 from evenkeel.base.timing import clock
-
-T = TypeVar("T")
-R = TypeVar("R")
 
 SIGNAL_POLL_S = 0.2  # a signal that the kernel delivers to another thread does not wake the main thread
 
@@ -39,7 +35,7 @@ def wait_until(is_done: Callable[[], object], seconds: float = inf) -> bool:
     return any(is_done() for _ in attempts(seconds, every_s=0.1))
 
 
-def map_in_threads(function: Callable[[T], R], items: Sequence[T], threads: int) -> list[R]:
+def map_in_threads[T, R](function: Callable[[T], R], items: Sequence[T], threads: int) -> list[R]:
     """Call `function` for each item in at most `threads` threads, and return the results in order.
 
     The first exception is raised at once. The threads are never joined: one that waits for a server can't be cancelled,
@@ -70,7 +66,7 @@ def map_in_threads(function: Callable[[T], R], items: Sequence[T], threads: int)
         queue.clear()
 
 
-def run_concurrently(function: Callable[[T], R], items: Sequence[T]) -> dict[T, R]:
+def run_concurrently[T, R](function: Callable[[T], R], items: Sequence[T]) -> dict[T, R]:
     """Call `function` for all items at once, one thread each, and return the results by item.
 
     The first exception is raised only after all calls have ended.

@@ -5,7 +5,6 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Sequence
 from math import inf
-from typing import TypeVar
 
 from msgspec import Struct, field
 from msgspec.structs import replace
@@ -26,7 +25,6 @@ from evenkeel.chaos.history.latency import timeline
 from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import Sample, conclusive
 
-IntervalT = TypeVar("IntervalT", bound=Interval)
 SLICE_SAMPLES = 100  # a slice ends after these once the probe is healthy
 MAX_SLICE_SAMPLES = 5_000
 MAX_WINDOWS = 5_000  # and as many gaps; the shortest are dropped
@@ -113,7 +111,7 @@ class OutageSeries(Struct):
             buckets[0] = Bucket(first.t_s, first.ok + second.ok, first.failed + second.failed, slowest)
         self.buckets += buckets
 
-    def _longest(self, intervals: list[IntervalT]) -> list[IntervalT]:
+    def _longest[IntervalT: Interval](self, intervals: list[IntervalT]) -> list[IntervalT]:
         if len(intervals) <= MAX_WINDOWS:
             return intervals
         kept = sorted(intervals[:-1], key=lambda interval: -interval.length)[: MAX_WINDOWS // 2]

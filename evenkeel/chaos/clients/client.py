@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import Protocol, TypeVar
+from typing import Protocol
 
 from evenkeel.chaos.history.calls import CallHistory
 
@@ -22,11 +22,8 @@ class Client(Protocol):
         """End the calls. This may be repeated, and may come without a `start` or after a failed one."""
 
 
-AnyClient = TypeVar("AnyClient", bound=Client)
-
-
 @contextmanager
-def running(client: AnyClient) -> Iterator[AnyClient]:
+def running[AnyClient: Client](client: AnyClient) -> Iterator[AnyClient]:
     """Run `client` during a `with` statement."""
     try:
         client.start()

@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from enum import Enum, auto
-from typing import TypeVar
 
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.faults.injection_record import InjectionRecord
@@ -94,10 +93,9 @@ class AuditDetects:
 
 
 FaultCheck = During | Ending | AfterRollback | Eventually | OfProbes | SingleLeader | NoOtherRestarts | AuditDetects
-CheckT = TypeVar("CheckT", bound=FaultCheck)
 
 
-def by_type(checks: Sequence[FaultCheck], check_type: type[CheckT]) -> list[CheckT]:
+def by_type[CheckT: FaultCheck](checks: Sequence[FaultCheck], check_type: type[CheckT]) -> list[CheckT]:
     return [check for check in checks if isinstance(check, check_type)]
 
 

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from functools import partial
 from math import inf
-from typing import Generic, NamedTuple, TypeVar
+from typing import NamedTuple
 
 import msgspec
 
@@ -19,7 +19,6 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, resource_path
 
-T = TypeVar("T", bound=Object)
 NODES_PATH = "/api/v1/nodes"
 WATCH_S = 30  # a watch whose connection has died silently is noticed after this long
 LIST_TIMEOUT_S = 30.0
@@ -53,7 +52,7 @@ class _Versioned(msgspec.Struct):
 
 
 @dataclass
-class _Collection(Generic[T]):
+class _Collection[T: Object]:
     name: str
     path: str
     kind: type[T]
@@ -134,11 +133,11 @@ class Follower:
                 self._close_gap(pods)
             return list(self._gaps)
 
-    def _start(self, collection: _Collection[T]) -> None:
+    def _start[T: Object](self, collection: _Collection[T]) -> None:
         self._list(collection)
         threading.Thread(target=self._follow, args=(collection,), daemon=True).start()
 
-    def _follow(self, collection: _Collection[T]) -> None:
+    def _follow[T: Object](self, collection: _Collection[T]) -> None:
         may_watch = True
         while not self._stopped.is_set():
             watching = may_watch and bool(collection.version)
@@ -159,7 +158,7 @@ class Follower:
                 may_watch = True  # try watching again, as an earlier 403 may have come from a starting API server
                 clock.wait(self._stopped, RETRY_S)
 
-    def _list(self, collection: _Collection[T]) -> None:
+    def _list[T: Object](self, collection: _Collection[T]) -> None:
         requested = collection.listing_since = clock.now()
         kind = ObjectList[collection.kind]  # type: ignore[name-defined]
         listed = self._rest.get(collection.path, kind, timeout_s=LIST_TIMEOUT_S)
@@ -173,7 +172,7 @@ class Follower:
                 collection.known_at = max(requested, clock.now() - SLOW_LIST_S)
                 collection.fastest_list_s = min(collection.fastest_list_s, clock.now() - requested)
 
-    def _watch(self, collection: _Collection[T]) -> None:
+    def _watch[T: Object](self, collection: _Collection[T]) -> None:
         query: dict[str, str | int] = {
             "watch": "1",
             "resourceVersion": collection.version,
@@ -194,7 +193,7 @@ class Follower:
                 collection.known_at = now
         collection.known_at = clock.now()
 
-    def _close_gap(self, collection: _Collection[T]) -> None:
+    def _close_gap[T: Object](self, collection: _Collection[T]) -> None:
         if problem := collection.problem:
             reason = f"{collection.name} could not be read ({problem})"
             self._gaps.append(ReadGap(collection.known_at, clock.now() - collection.known_at, reason))

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
-from typing import TypeVar
 
 from msgspec import Struct
 
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call
 
-AnyCall = TypeVar("AnyCall", bound=Call)
 Period = tuple[float, float]
 
 
@@ -36,7 +34,7 @@ class PathGaps(Struct, frozen=True):
     def was_cut_since(self, moment: float) -> bool:
         return bool(self.cuts) and self.cuts[-1][1] >= moment
 
-    def split(self, calls: Iterable[AnyCall]) -> tuple[list[AnyCall], list[Period]]:
+    def split[AnyCall: Call](self, calls: Iterable[AnyCall]) -> tuple[list[AnyCall], list[Period]]:
         """Return the calls that count, and a period (start, end) for each run of consecutive calls that don't.
 
         `calls` must be ordered by their start. After a cut, failures count again only once a call of the same name has

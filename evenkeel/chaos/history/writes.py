@@ -4,14 +4,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from typing import TypeVar
 
 from msgspec import Struct
 
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.poll_history import NEVER
-
-Key = TypeVar("Key", int, str)
 
 LOST = "acknowledged but lost"
 DUPLICATED = "there more than once"
@@ -59,7 +56,7 @@ class ApiWrites(Struct, frozen=True):
     problem: str = ""  # why they could not be read
 
 
-def anomalies(acknowledged: Iterable[Key], stored: Iterable[Key]) -> dict[str, list[Key]]:
+def anomalies[Key: (int, str)](acknowledged: Iterable[Key], stored: Iterable[Key]) -> dict[str, list[Key]]:
     """Return the sorted keys of the `LOST` and of the `DUPLICATED` writes. `stored` has a key once for each copy."""
     copies = Counter(stored)
     return {

@@ -84,6 +84,6 @@ def _ignored_signals(pid: int) -> set[signal.Signals]:
         return {number for number in numbers if signal.getsignal(number) is signal.SIG_IGN}
     try:
         mask = int(Path(f"/proc/{pid}/status").read_bytes().partition(b"\nSigIgn:")[2].split()[0], 16)
-    except (OSError, IndexError):
+    except OSError, IndexError:
         return set()
     return {number for number in numbers if mask >> (number - 1) & 1}

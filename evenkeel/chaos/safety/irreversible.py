@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum, auto
 from http import HTTPStatus
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -36,7 +36,6 @@ from evenkeel.model.software import replication
 
 _RELIABLE_FINALIZERS = frozenset({"batch.kubernetes.io/job-tracking", "foregroundDeletion", "orphan"})
 DELETIONS = (Effect.STOPPED, Effect.DELETED)
-_Object = TypeVar("_Object", bound=Object)
 
 
 class Harm(StrEnum):
@@ -319,7 +318,7 @@ def _with_declarations(rest: Rest, owner: _Owner, workload: Workload, pod: Pod) 
     return Workload(Snapshot(objects, source="live"), replace(workload.object, metadata=metadata))
 
 
-def _read(rest: Rest, kind: str, namespace: str, name: str, model: type[_Object]) -> _Object | None:
+def _read[T: Object](rest: Rest, kind: str, namespace: str, name: str, model: type[T]) -> T | None:
     try:
         return rest.find(resource_path(kind, namespace, name), model)
     except RestError as error:

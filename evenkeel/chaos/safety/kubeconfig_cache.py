@@ -42,5 +42,5 @@ def _copy(path: Path, context: str | None, impersonated_user: str) -> bytes | No
     try:
         _, _, user = kubeconfig.entries(path, context)
         return kubeconfig.flatten(path, context) if impersonation(user) == impersonated_user else None
-    except (ClusterError, OSError):
+    except ClusterError, OSError:
         return None

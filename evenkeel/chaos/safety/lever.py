@@ -139,7 +139,7 @@ def _user(rest: Rest) -> str:
     """Return who runs this command, and the account as which the cluster knows them if it tells (Kubernetes 1.28)."""
     try:
         local = f"{getpass.getuser()}@{socket.gethostname()}"
-    except (KeyError, OSError):  # a container's user may have no name
+    except KeyError, OSError:  # a container's user may have no name
         local = socket.gethostname()
     review = {"apiVersion": "authentication.k8s.io/v1", "kind": "SelfSubjectReview"}
     with suppress(RestError, msgspec.MsgspecError):

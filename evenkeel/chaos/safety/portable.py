@@ -220,7 +220,7 @@ def _place(action: str, args: Mapping[str, Any], home: str) -> str:
     """Return the namespace whose record may hold a call, or an empty string if none may."""
     try:
         return msgspec.convert(args, ARGUMENTS[action]).place(home)
-    except (KeyError, msgspec.ValidationError):
+    except KeyError, msgspec.ValidationError:
         return ""
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Sequence
-from typing import TypeVar
 
 import msgspec
 
@@ -19,8 +18,6 @@ from evenkeel.kube.selectors import matches
 CONTROL_PLANE_COMPONENTS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
 ACCOUNT = "the kubeconfig's user"
 ASK_FOR_PERMISSION = "ask for a role that allows this"
-
-_NodeOrPod = TypeVar("_NodeOrPod", Node, Pod)
 
 
 class Refusal(msgspec.Struct, frozen=True):
@@ -103,7 +100,7 @@ class ClusterState(msgspec.Struct, kw_only=True):
         return [pod for pod in self.control_plane if pod.labels.get("component") == name]
 
 
-def _failed(item: _NodeOrPod) -> _NodeOrPod:
+def _failed[NodeOrPod: (Node, Pod)](item: NodeOrPod) -> NodeOrPod:
     return msgspec.structs.replace(item, status=msgspec.structs.replace(item.status, conditions=[]))
 
 

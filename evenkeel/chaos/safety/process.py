@@ -63,7 +63,7 @@ def _fingerprint(pid: int) -> int:
     try:
         process = psutil.Process(pid)
         return 0 if process.status() in (psutil.STATUS_ZOMBIE, psutil.STATUS_DEAD) else hash(process)
-    except (psutil.NoSuchProcess, psutil.AccessDenied):  # another user's process is not one of our runs
+    except psutil.NoSuchProcess, psutil.AccessDenied:  # another user's process is not one of our runs
         return 0
 
 
@@ -103,7 +103,7 @@ def terminate_group(pid: int, timeout_s: float = TERMINATION_GRACE_S) -> None:
         with suppress(psutil.NoSuchProcess):  # other processes of the group may remain
             try:
                 os.killpg(pid, stop_signal)
-            except (ProcessLookupError, PermissionError):  # macOS raises the latter if only zombies are left
+            except ProcessLookupError, PermissionError:  # macOS raises the latter if only zombies are left
                 return
             for _ in attempts(timeout_s, every_s=0.05):
                 if psutil.Process(pid).status() == psutil.STATUS_ZOMBIE:

@@ -94,7 +94,7 @@ def namespaces(rest: Rest) -> list[str]:
 def _decode(data: bytes, namespace: str) -> Record:
     try:
         record = msgspec.json.decode(data, type=Record)
-    except (msgspec.MsgspecError, RecursionError, UnicodeError):
+    except msgspec.MsgspecError, RecursionError, UnicodeError:
         record = None
     if record is None or record.version != VERSION or record.home not in (namespace, run_namespace.NAMESPACE):
         text = f"what Secret {namespace}/{SECRET_NAME} holds in a form that this release can't read"

@@ -14,7 +14,7 @@ import os
 import re
 from collections.abc import Callable, Mapping
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -23,7 +23,6 @@ from evenkeel.kube.clusters.cluster import Cluster
 EXTRA_PACKAGES_VARIABLE = "EVENKEEL_ROLLBACK_PACKAGES"
 
 Action = Callable[..., None]
-ActionT = TypeVar("ActionT", bound=Action)
 
 _DECORATOR_LINE = re.compile(rb'\n@rollback_action\("([^"]+)"\)')
 _actions: dict[str, Action] = {}
@@ -47,7 +46,7 @@ class Rollback(msgspec.Struct, frozen=True, kw_only=True):
     runs_user_code: bool = False  # the action also runs the rollbacks of a user's file, which only this machine has
 
 
-def rollback_action(name: str) -> Callable[[ActionT], ActionT]:
+def rollback_action[ActionT: Action](name: str) -> Callable[[ActionT], ActionT]:
     """Return a decorator that registers an idempotent function as the rollback action `name`.
 
     The function is called as `function(cluster, **args)`, where `cluster` is None if the journal entry names none.

@@ -13,7 +13,7 @@ ETCD = "v3.6.8"  # the default of kubeadm v1.36.3
 COREDNS = "v1.14.2"  # the default of kubeadm v1.36.3
 METRICS_SERVER = "v0.9.0"
 AGNHOST = "2.63.0"  # test/utils/image/manifest.go of Kubernetes v1.36.3
-ENVOY = "1.40.0"
+ENVOY = "1.40.2"
 
 ENVOY_IMAGE = f"docker.io/envoyproxy/envoy:v{ENVOY}"
 HAPROXY_IMAGE = "docker.io/library/haproxy:lts"  # each distribution ships its own version, and maintains it

@@ -51,7 +51,7 @@ def _expiry(config: dict[str, str]) -> float:
     try:
         claims = config["id-token"].split(".")[1]
         return float(msgspec.json.decode(urlsafe_b64decode(claims + "=="))["exp"])
-    except (LookupError, ValueError, TypeError, msgspec.DecodeError):
+    except LookupError, ValueError, TypeError, msgspec.DecodeError:
         return 0.0
 
 

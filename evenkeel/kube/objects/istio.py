@@ -8,20 +8,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
-from typing import Any, ClassVar, Generic, TypeVar, cast
+from typing import Any, ClassVar, cast
 
 import msgspec
 
 from evenkeel.kube.objects.base import CustomResource, Kind, Model, default_instance, with_field_paths
 from evenkeel.kube.objects.pod import LabelSelector
 
-Spec = TypeVar("Spec", bound=Model)
 NETWORKING = "networking.istio.io"
 SECURITY = "security.istio.io"
 MESH_GATEWAY = "mesh"  # the gateway of a VirtualService that means every sidecar
 
 
-class TypedResource(CustomResource, Generic[Spec], dict=True, gc=True):
+class TypedResource[Spec: Model](CustomResource, dict=True, gc=True):
     """A custom resource whose spec is validated against `spec_type` when it is decoded."""
 
     spec_type: ClassVar[type[Any]]  # of `typed_spec`

@@ -117,7 +117,7 @@ def _build_index(file: str, start_line: int) -> FieldIndex:
                     return index
         finally:
             loader.dispose()
-    except (OSError, UnicodeDecodeError, yaml.YAMLError, IndexError, RecursionError):
+    except OSError, UnicodeDecodeError, yaml.YAMLError, IndexError, RecursionError:
         pass
     return FieldIndex({}, {})
 

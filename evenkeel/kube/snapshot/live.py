@@ -147,7 +147,7 @@ def _served_versions(client: Client) -> dict[str, list[str]] | None:
             text(group, "name"): [text(version, "version") for version in mappings(group, "versions")]
             for group in groups
         }
-    except (HTTPError, msgspec.DecodeError, RecursionError):
+    except HTTPError, msgspec.DecodeError, RecursionError:
         return None
 
 

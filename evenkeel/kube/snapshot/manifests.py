@@ -109,7 +109,7 @@ class Reader:
             except bounded_yaml.YamlLimitError as error:
                 self.problems.append(yaml_problem(error, name, text, first))
                 return
-            except (msgspec.DecodeError, RecursionError):
+            except msgspec.DecodeError, RecursionError:
                 pass  # several documents, or no JSON: YAML is a superset and its errors have a line
         for piece, line in split_documents(text, first):
             try:

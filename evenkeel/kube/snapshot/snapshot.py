@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import UTC, datetime
 from functools import wraps
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.coverage import CoverageGap
@@ -26,10 +26,7 @@ from evenkeel.kube.snapshot.image_answers import ImageAnswer
 from evenkeel.kube.snapshot.unread import could_hold
 from evenkeel.kube.snapshot.usage import RecordedUsage
 
-T = TypeVar("T", bound=Object)
-S = TypeVar("S")
-V = TypeVar("V")
-CacheEntry = tuple[V, int, object]
+type CacheEntry[V] = tuple[V, int, object]
 """A function's result, the kinds that it read (a bit mask), and its arguments. The arguments are kept alive so that no
 other object can reuse their ids.
 """
@@ -51,7 +48,7 @@ class NoCluster(Exception):
     """A control needs a live cluster but was given manifests. Its verdict is `not-applicable`."""
 
 
-def cached_per_snapshot(build: Callable[[S], V]) -> Callable[[S], V]:
+def cached_per_snapshot[S, V](build: Callable[[S], V]) -> Callable[[S], V]:
     """Cache a function of one argument that has a `snapshot` attribute, such as a method of a view.
 
     Every call, cached or not, records the kinds that the result was built from as read. If one of them could not be
@@ -125,7 +122,7 @@ class Snapshot:
         self._evidence_cache: dict[str, Any] = {}
         self._cache: dict[object, dict[object, CacheEntry[Any]]] = defaultdict(dict)  # by function, then subject
 
-    def list_objects(self, model: type[T]) -> Sequence[T]:
+    def list_objects[T: Object](self, model: type[T]) -> Sequence[T]:
         """Return all objects of a kind.
 
         Raises:
@@ -206,7 +203,7 @@ class Snapshot:
             recorded_usage=self.recorded_usage,
         )
 
-    def get_object(self, model: type[T], namespace: str, name: str) -> T | None:
+    def get_object[T: Object](self, model: type[T], namespace: str, name: str) -> T | None:
         """Return the named object, or None. Use the namespace "" for a cluster-scoped kind.
 
         Raises:
@@ -217,7 +214,7 @@ class Snapshot:
         by_name: Mapping[tuple[str, str], T] = self.derive(_by_name, model)
         return by_name.get((namespace, name))
 
-    def list_in_namespace(self, model: type[T], namespace: str) -> Sequence[T]:
+    def list_in_namespace[T: Object](self, model: type[T], namespace: str) -> Sequence[T]:
         """Return the objects of a kind in one namespace.
 
         Raises:
@@ -228,7 +225,7 @@ class Snapshot:
             self.require_cluster()
         return cast("Sequence[T]", self.derive(_by_namespace, model).get(namespace, ()))
 
-    def derive(self, build: Callable[..., V], subject: object = None) -> V:
+    def derive[V](self, build: Callable[..., V], subject: object = None) -> V:
         """Return `build(self)` or `build(self, subject)`, computed once and cached.
 
         Every call, cached or not, adds the kinds that `build` read to `kinds_read`.
@@ -241,7 +238,7 @@ class Snapshot:
         self._read_mask |= entry[1]
         return entry[0]
 
-    def _compute(self, build: Callable[..., V], key: object, *arguments: object) -> CacheEntry[V]:
+    def _compute[V](self, build: Callable[..., V], key: object, *arguments: object) -> CacheEntry[V]:
         """Call `build`, and cache its result under `key` with the kinds that this call alone has read."""
         outer_reads = self._read_mask
         self._read_mask = 0
@@ -303,7 +300,7 @@ class View:
         self.snapshot = snapshot
         self.profile = profile
 
-    def list_objects(self, model: type[T]) -> Sequence[T]:
+    def list_objects[T: Object](self, model: type[T]) -> Sequence[T]:
         """Return the objects of a kind that are in the policy's scope. `snapshot.list_objects` returns all of them."""
         objects = self.snapshot.list_objects(model)  # also on a cache hit, to record the kind as read
         scope = self.profile.scope
@@ -319,7 +316,7 @@ def _scope_cache(snapshot: Snapshot, scope: object) -> dict[type[Object], Sequen
     return {}
 
 
-def _by_name(snapshot: Snapshot, model: type[T]) -> dict[tuple[str, str], T]:
+def _by_name[T: Object](snapshot: Snapshot, model: type[T]) -> dict[tuple[str, str], T]:
     return {obj.key: obj for obj in snapshot.list_objects(model)}
 
 
@@ -327,7 +324,7 @@ def _by_namespace(snapshot: Snapshot, model: type[Object]) -> dict[str, list[Obj
     return by_namespace(snapshot.list_objects(model))
 
 
-def by_namespace(objects: Iterable[T]) -> dict[str, list[T]]:
+def by_namespace[T: Object](objects: Iterable[T]) -> dict[str, list[T]]:
     """Group objects by their namespace."""
     groups: dict[str, list[T]] = defaultdict(list)
     for obj in objects:

@@ -23,7 +23,7 @@ def start_time(pid: int) -> int:
     """Return when a process started, in clock ticks since the boot, or 0 if it is gone or a zombie. See proc(5)."""
     try:
         text = Path(f"/proc/{pid}/stat").read_text()
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return 0
     fields = text.rpartition(")")[2].split()  # the process name before it may contain spaces
     return 0 if fields[0] in "ZX" else int(fields[19])

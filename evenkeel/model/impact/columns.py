@@ -97,7 +97,7 @@ class Columns:
             impacts = [self._over_placements(by_placement, scenario)]
             return self._column(impacts, [self._races.of(disruption, "") for disruption in by_placement[0]])
         impacts = self._assess(cluster, by_placement[0], scenario)
-        races = list(map(self._races_unless_blocked, by_placement[0], impacts))
+        races = list(map(self._races_unless_blocked, by_placement[0], impacts, strict=False))
         column = self._column(impacts, races)
         if scenario_model.cluster_wide and len(cluster.state.nodes) <= MAX_NODES_WITH_TARGETS:
             column.by_target = defaultdict(dict)
@@ -122,7 +122,7 @@ class Columns:
             }
             for impacts in all_impacts
         ]
-        return self._column(unblocked, list(map(self._races_unless_blocked, disruptions, all_impacts)))
+        return self._column(unblocked, list(map(self._races_unless_blocked, disruptions, all_impacts, strict=False)))
 
     def _races_unless_blocked(self, disruption: Disruption, impacts: Mapping[str, Impact]) -> dict[str, Estimate]:
         """Return the termination races of the disruption by backend, except for backends that block the disruption."""

@@ -65,7 +65,7 @@ def with_fix_estimates(
                 *remedies.worse_cells(estimated, attempt.rows),
                 *remedies.exceeded_quotas(snapshot, attempt.snapshot),
             ]
-        except (what_if.WhatIfError, Unreadable):
+        except what_if.WhatIfError, Unreadable:
             break
         if not harms:
             after = _cells(attempt.rows)

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import NamedTuple, TypeVar
+from typing import NamedTuple
 
 from evenkeel.base.extensions import collect
 from evenkeel.base.result.cause_codes import CauseCode
@@ -26,7 +26,6 @@ from evenkeel.model.reachability.hops.route import missing_services
 from evenkeel.model.reachability.request import Break, Certainty, Origin, Request
 from evenkeel.model.software.cold_start import waiting_cycles
 
-T = TypeVar("T")
 _SERVICE_HOPS: Sequence[Callable[[Snapshot, Service], Iterable[Break]]] = collect(hops, "check_service")
 _REQUEST_HOPS: Sequence[Callable[[Snapshot, Request], Iterable[Break]]] = collect(hops, "check_request")
 _WORKLOAD_HOPS: Sequence[Callable[[Snapshot, Component], Iterable[Break]]] = collect(hops, "check_workload")
@@ -81,7 +80,7 @@ def trace_requests(snapshot: Snapshot, graph: DependencyGraph) -> Paths:
     requests = requests_by_service(snapshot, graph)
     unread: dict[str, None] = {}
 
-    def passing(checks: Sequence[Callable[[Snapshot, T], Iterable[Break]]], subject: T) -> list[Break]:
+    def passing[T](checks: Sequence[Callable[[Snapshot, T], Iterable[Break]]], subject: T) -> list[Break]:
         """Pass the subject through the checks, and return the breaks that the input is complete enough to show."""
         breaks: list[Break] = []
         for check in checks:

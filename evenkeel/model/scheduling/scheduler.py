@@ -10,7 +10,6 @@ from functools import partial
 from importlib import import_module
 from itertools import chain, filterfalse, islice
 from random import Random
-from typing import TypeVar
 
 import msgspec
 
@@ -22,7 +21,6 @@ from evenkeel.model.scheduling.pods import PodInfo
 from evenkeel.model.scheduling.state import ClusterState, NodeInfo
 from evenkeel.model.scheduling.vacancies import Vacancies
 
-T = TypeVar("T")
 PLUGINS: Sequence[Plugin] = sorted(
     (import_module(f"{plugins.__name__}.{module.name}").PLUGIN for module in pkgutil.iter_modules(plugins.__path__)),
     key=lambda plugin: plugin.order,
@@ -178,7 +176,7 @@ def has_ample_capacity(pod: PodInfo, count: int, state: ClusterState) -> bool:
     return len(list(islice(feasible_nodes(pod, state), count))) == count
 
 
-def from_random_start(items: Sequence[T], random: Random) -> Iterator[T]:
+def from_random_start[T](items: Sequence[T], random: Random) -> Iterator[T]:
     """Yield all items of a sequence, beginning at a random one and wrapping around."""
     start = int(random.random() * len(items))
     return map(items.__getitem__, chain(range(start, len(items)), range(start)))

@@ -7,7 +7,7 @@ from heapq import heappop, heappush
 from itertools import count
 
 Condition = Callable[[], object]
-Process = Generator[Condition, bool, None]
+Process = Generator[Condition, bool]
 """A sequence of steps that yields each condition it waits for. An operation receives False if that will never hold."""
 
 

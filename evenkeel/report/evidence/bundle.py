@@ -133,7 +133,7 @@ def _verify_archive(archive: zipfile.ZipFile, signers: Path | None) -> VerifiedB
         raise EvidenceError(f"{different[0]} was added or removed after the bundle was signed; do not trust the bundle")
     for name, digest in checksums.items():
         with archive.open(name) as content:
-            if hashlib.file_digest(content, "sha256").hexdigest() != digest:  # type: ignore[arg-type]
+            if hashlib.file_digest(content, "sha256").hexdigest() != digest:  # type: ignore[call-overload]
                 raise EvidenceError(f"{name} was changed after the bundle was signed; do not trust the bundle")
     ids = [decode(archive.read(name)).id for name in checksums if PurePosixPath(name).name == runs.RUN_FILE]
     return VerifiedBundle(signer=signer, file_count=len(checksums), runs=ids)

@@ -28,7 +28,7 @@ def _without_schema(content: bytes) -> bytes:
     shortened = _SCHEMA.sub(rb"\1openAPIV3Schema: {}\n", content if content.endswith(b"\n") else content + b"\n")
     try:
         [definition], [remainder] = (kustomization.parse(text.decode(), "") for text in (content, shortened))
-    except (SourceError, ValueError):
+    except SourceError, ValueError:
         return content
     if not isinstance(definition, dict) or definition.get("kind") != "CustomResourceDefinition":
         return content

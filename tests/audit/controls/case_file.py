@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from functools import cache
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 import yaml
@@ -26,7 +26,6 @@ VERDICTS = {"passes": "pass", "fails": "fail", "skips": "not-applicable", "unkno
 _PATH_SEGMENT = re.compile(r"\[([^\]]*)\]|([^.\[\]]+)")
 
 Manifest = dict[str, Any]
-T = TypeVar("T")
 
 
 class CaseError(ValueError):
@@ -109,7 +108,7 @@ class Case:
                 objects[index] = _with_value(
                     objects[index], [entry or key for entry, key in _PATH_SEGMENT.findall(field)], value
                 )
-            except (LookupError, TypeError, ValueError):
+            except LookupError, TypeError, ValueError:
                 raise CaseError(f"{self.place}: change: {kind} {name} has no {field}") from None
         return [*objects.values(), *self.spec.add]
 
@@ -170,7 +169,7 @@ def _documents(file: Path) -> Iterator[tuple[Document, list[tuple[str, int]]]]:
         loader.dispose()
 
 
-def _convert(raw: Any, target_type: type[T], place: str) -> T:
+def _convert[T](raw: Any, target_type: type[T], place: str) -> T:
     try:
         return msgspec.convert(raw, target_type)
     except msgspec.ValidationError as error:

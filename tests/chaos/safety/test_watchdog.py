@@ -94,7 +94,7 @@ def start_runner(tmp_path: Path) -> Iterator[Callable[..., Runner]]:
         for process in (runner.process, runner.watchdog):
             try:
                 process.kill()
-            except (psutil.NoSuchProcess, ProcessLookupError):
+            except psutil.NoSuchProcess, ProcessLookupError:
                 continue
         runner.process.wait()
 

@@ -1,6 +1,6 @@
 module evenkeel.dev/lab/argocd
 
-go 1.26.0
+go 1.27.0
 
 replace (
 	github.com/golang/protobuf => github.com/golang/protobuf v1.5.4

@@ -1,6 +1,6 @@
 module evenkeel.dev/lab/istio
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	istio.io/istio/istioctl/cmd/istioctl

@@ -1,6 +1,6 @@
 module evenkeel.dev/lab/jaeger
 
-go 1.26.5
+go 1.27.0
 
 tool github.com/jaegertracing/jaeger/cmd/jaeger
 

@@ -1,6 +1,6 @@
 module evenkeel.dev/rehearsal/karpenter
 
-go 1.26.6
+go 1.27.0
 
 require (
 	k8s.io/client-go v0.35.1

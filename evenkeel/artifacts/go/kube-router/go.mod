@@ -1,6 +1,6 @@
 module evenkeel.dev/lab/kube-router
 
-go 1.26.5
+go 1.27.0
 
 tool github.com/cloudnativelabs/kube-router/v2/cmd/kube-router
 

@@ -1,7 +1,7 @@
 // KWOK's dependencies have the versions of ../kubernetes/go.mod, so that Go compiles the packages they share only once.
 module evenkeel.dev/rehearsal/kwok
 
-go 1.26.4
+go 1.27.0
 
 tool sigs.k8s.io/kwok/cmd/kwok
 

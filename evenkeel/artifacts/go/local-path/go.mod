@@ -1,6 +1,6 @@
 module evenkeel.dev/lab/local-path
 
-go 1.26.5
+go 1.27.0
 
 tool github.com/rancher/local-path-provisioner
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from contextlib import suppress
-from typing import TypeVar
 
 from evenkeel.audit.rehearsal.api import PARALLEL_REQUESTS, ApiError, RehearsalError, path
 from evenkeel.audit.rehearsal.control_plane import ControlPlane
@@ -13,10 +12,8 @@ from evenkeel.base.timing.waiting import map_in_threads
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.pod import Pod
 
-T = TypeVar("T", bound=Object)
 
-
-def find(state: ClusterState, model: type[T], names: Sequence[str]) -> list[T]:
+def find[T: Object](state: ClusterState, model: type[T], names: Sequence[str]) -> list[T]:
     """Return the objects with these names, each given as `name` or `namespace/name`.
 
     Raises:

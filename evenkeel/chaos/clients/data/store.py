@@ -12,7 +12,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager, suppress
-from typing import Self, TypeVar, cast
+from typing import Self, cast
 
 from evenkeel.base.confidentiality import free_text
 from evenkeel.base.timing import clock
@@ -29,7 +29,6 @@ from evenkeel.chaos.clients.data.system import (
 from evenkeel.chaos.clients.functions.caller import Caller
 from evenkeel.chaos.safety.cancellation import environment_outside_job
 
-T = TypeVar("T")
 logger = logging.getLogger("evenkeel.data")
 
 FIRST_MARKER = 10**11  # numbers from here on are markers, which the store writes to check the server
@@ -169,7 +168,7 @@ def new_session(store: DataStore) -> Session:
     return store._sessions[-1]
 
 
-def call_within(seconds: float, function: Callable[[], T]) -> T:
+def call_within[T](seconds: float, function: Callable[[], T]) -> T:
     """Call `function` in another thread. Raises `DataError` if it fails or takes longer than `seconds`."""
     with closing(Caller()) as caller:
         attempt = caller.start(function)

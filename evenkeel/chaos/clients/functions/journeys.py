@@ -221,7 +221,7 @@ def _function_in(path: Path, name: str, reference: str) -> Callable[[], object]:
         raise JourneyError(reference, f"the file has no function {name}; correct the name")
     try:
         inspect.signature(function).bind()
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         raise JourneyError(reference, "it needs arguments; only a test, whose name starts with `test`, may") from None
     return function
 

@@ -9,11 +9,9 @@ import logging
 import sys
 from collections.abc import Callable
 from contextvars import ContextVar
-from typing import Any, TextIO, TypeVar
+from typing import Any, TextIO
 
 from evenkeel.base.confidentiality import free_text
-
-T = TypeVar("T")
 
 _is_diverted = ContextVar("is_diverted", default=False)
 
@@ -45,7 +43,7 @@ def install() -> None:
                     handler.setStream(getattr(sys, name))
 
 
-def diverted(function: Callable[[], T]) -> T:
+def diverted[T](function: Callable[[], T]) -> T:
     """Call `function`, and divert the output of the current context from now on. Use a context of its own."""
     _is_diverted.set(True)
     return function()

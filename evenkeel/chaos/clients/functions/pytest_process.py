@@ -62,7 +62,7 @@ class PytestProcess:
         try:
             self._requests.write(b"\n")
             reply = self._reply()
-        except (OSError, EOFError):
+        except OSError, EOFError:
             if not self._stopped:
                 self._failure = ENDED
             return ENDED

@@ -94,5 +94,5 @@ def _number(row: Any) -> int:
     is_row = isinstance(row, Sequence) and not isinstance(row, str | bytes) and len(row) == 1
     try:
         return int(row[0] if is_row else row)
-    except (TypeError, ValueError):  # their messages quote the data
+    except TypeError, ValueError:  # their messages quote the data
         raise UnusableResultError(f"it returns a {type(row).__name__} that is not a number") from None

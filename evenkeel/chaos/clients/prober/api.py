@@ -53,5 +53,5 @@ def rejects_credentials(probe: Probe, response: transport.Response) -> bool:
         return True
     try:
         return msgspec.json.decode(response.body, type=_Status) == _Status("Status", "Unauthorized")
-    except (msgspec.MsgspecError, ValueError, RecursionError):
+    except msgspec.MsgspecError, ValueError, RecursionError:
         return False

@@ -61,7 +61,7 @@ def in_model(backends: Sequence[Backend], app: Application) -> dict[str, Service
 def _read_backends(settings: Settings, profile: Profile, namespace: str) -> Sequence[Backend]:
     try:
         return build_model(replace(settings, namespace=namespace).read_snapshot(), profile).cluster.backends
-    except (ClusterError, Unreadable):  # a fault needs fewer permissions than the model does
+    except ClusterError, Unreadable:  # a fault needs fewer permissions than the model does
         return ()
 
 

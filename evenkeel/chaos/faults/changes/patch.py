@@ -356,7 +356,7 @@ def _has(stored: Any, wanted: Any) -> bool:
     if isinstance(stored, dict) and isinstance(wanted, dict):
         return all(_has(stored.get(key), value) for key, value in wanted.items())
     if isinstance(stored, list) and isinstance(wanted, list):
-        return len(stored) == len(wanted) and all(map(_has, stored, wanted))
+        return len(stored) == len(wanted) and all(map(_has, stored, wanted, strict=True))
     return bool(stored == wanted) or not (stored or wanted)
 
 

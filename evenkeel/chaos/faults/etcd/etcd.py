@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -39,9 +39,6 @@ PERMISSION = Permission("create", "pods/exec", namespace="kube-system")
 Etcdctl = Callable[..., Any]
 """A function that runs an etcdctl command on one member and returns the decoded JSON, or raises
 `EtcdUnavailableError`."""
-
-MemberT = TypeVar("MemberT")
-T = TypeVar("T")
 
 
 class ResponseHeader(msgspec.Struct, frozen=True):
@@ -85,7 +82,7 @@ def leadership(context: ExperimentContext, avoid: Collection[str] = ()) -> Leade
     return first_response(pods, query, "no etcd pod is visible and Ready")
 
 
-def first_response(members: Iterable[MemberT], query: Callable[[MemberT], T], no_members_message: str) -> T:
+def first_response[MemberT, T](members: Iterable[MemberT], query: Callable[[MemberT], T], no_members_message: str) -> T:
     """Return the result of `query` for the first member that responds. Raises `EtcdUnavailableError` if none does."""
     errors = []
     for member in members:
@@ -110,7 +107,7 @@ def read_members(etcdctl: Etcdctl) -> list[Member]:
     return _convert(etcdctl("member", "list"), _Members).members
 
 
-def _convert(response: Any, expected_type: type[T]) -> T:
+def _convert[T](response: Any, expected_type: type[T]) -> T:
     try:
         return msgspec.convert(response, expected_type)
     except msgspec.ValidationError as error:

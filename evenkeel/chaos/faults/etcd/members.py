@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 
@@ -30,8 +30,6 @@ LEADER_POLLER_NAME = "etcd-leader"
 COMMAND_TIMEOUT_S = 10.0
 ETCDCTL_FLAGS = ETCDCTL_COMMAND[1:]
 RESTART_TIMEOUT_S = 60.0
-
-T = TypeVar("T")
 
 
 class LeaderTerm(msgspec.Struct, frozen=True):
@@ -93,7 +91,7 @@ def member_list(cluster: Cluster, node: str) -> list[Member]:
     return etcd.read_members(partial(etcdctl_json, cluster, node))
 
 
-def on_any_member(cluster: Cluster, query: Callable[[str], T], avoid: Collection[str] = ()) -> T:
+def on_any_member[T](cluster: Cluster, query: Callable[[str], T], avoid: Collection[str] = ()) -> T:
     """Call `query` with each running control-plane node not in `avoid`, and return the first result."""
     nodes = (node for node in cluster.control_planes() if node not in avoid and not cluster.is_off(node))
     return etcd.first_response(nodes, query, "no control-plane node is on")

@@ -214,5 +214,5 @@ def _prometheus_state(url: str) -> str:
     try:
         with urlopen(f"{url}/api/v1/status/runtimeinfo", timeout=PROMETHEUS_TIMEOUT_S) as response:
             return f"started {json.load(response)['data']['startTime']}"
-    except (URLError, OSError, ValueError, LookupError):
+    except URLError, OSError, ValueError, LookupError:
         return NO_RESPONSE_EVIDENCE

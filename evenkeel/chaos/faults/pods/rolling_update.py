@@ -11,7 +11,7 @@ import zlib
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from itertools import pairwise
-from typing import Any, TypeVar
+from typing import Any
 
 from msgspec.structs import replace
 
@@ -48,7 +48,6 @@ ROLLBACK_VARIANT = "rollback"
 FIRST_POD_TIMEOUT_S = 60.0
 ROLLBACK_DELAY_S = 3.0  # stands for the time that an operator needs to notice the bad revision
 
-_Found = TypeVar("_Found", RecoveryStep, Check)
 _TAG_FIELD = ("spec", "template", "metadata", "annotations", revisions.TAG_ANNOTATION)
 _CONTAINERS_FIELD = ("spec", "template", "spec", "containers")
 _REVISION_KEYS = ("deployment.kubernetes.io/revision", "rollout.argoproj.io/revision")
@@ -136,13 +135,15 @@ def _lasting_tag(context: ExperimentContext, victim: Victim) -> str:
     return f"{victim.variant}-{zlib.crc32(context.app.encode()):08x}" if may_stay else ""
 
 
-def _about(workload: str, found: _Found) -> _Found:
+def _about[Found: (RecoveryStep, Check)](workload: str, found: Found) -> Found:
     if isinstance(found, RecoveryStep):
         return replace(found, component=workload)
     return replace(found, subject=workload)
 
 
-def _for_each_workload(find: Callable[[Observation], list[_Found]]) -> Callable[[Observation], list[_Found]]:
+def _for_each_workload[Found: (RecoveryStep, Check)](
+    find: Callable[[Observation], list[Found]],
+) -> Callable[[Observation], list[Found]]:
     """Return a function that joins the results of `find` for each workload that the fault hits."""
     return lambda observation: [
         _about(part.name, found) if observation.victim.members else found

@@ -129,7 +129,7 @@ def detect(nodes: Sequence[ProviderNode]) -> Engine | None:
     for engine in installed() if nodes else ():
         try:
             containers = engine.containers([node.name for node in nodes])
-        except (ClusterError, msgspec.MsgspecError):
+        except ClusterError, msgspec.MsgspecError:
             continue
         running_nodes = [
             (node, containers[node.name])

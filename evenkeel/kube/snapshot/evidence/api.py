@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TypeVar
 
 import msgspec
 from urllib3.exceptions import HTTPError
@@ -14,8 +13,6 @@ from evenkeel.kube.objects.base import ObjectList
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.snapshot import Unreadable
 from evenkeel.kube.snapshot.views.control_plane import NAMESPACE, component_of
-
-T = TypeVar("T")
 
 
 def get(client: Client, path: str, *, timeout_s: tuple[float, float] = raw.TIMEOUT_S) -> bytes | None:
@@ -33,7 +30,7 @@ def get(client: Client, path: str, *, timeout_s: tuple[float, float] = raw.TIMEO
     return response.body if response.status == 200 else None
 
 
-def items(client: Client, path: str, kind: type[T], query: Mapping[str, str | int] | None = None) -> list[T]:
+def items[T](client: Client, path: str, kind: type[T], query: Mapping[str, str | int] | None = None) -> list[T]:
     """Return the objects of all pages of a LIST request.
 
     Raises:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from typing import TypeVar
 
 from evenkeel.kube import selectors
 from evenkeel.kube.matching import LabelIndex, SelectorIndex
@@ -14,7 +13,6 @@ from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, PodDisruptionB
 from evenkeel.kube.objects.workload import Job, ReplicaSet
 from evenkeel.kube.snapshot.snapshot import Snapshot
 
-T = TypeVar("T")
 OwnerKey = tuple[str, str, str]  # namespace, kind, name
 MAX_OWNER_DEPTH = 10  # the API server accepts cycles of owner references
 POD_TEMPLATE_HASH = "pod-template-hash"
@@ -31,7 +29,7 @@ def budget_selects(budget: PodDisruptionBudget, labels: Mapping[str, str]) -> bo
     return selectors.matches(budget.spec.selector, labels)
 
 
-def budget_candidates(budget: PodDisruptionBudget, index: LabelIndex[T]) -> Sequence[T]:
+def budget_candidates[T](budget: PodDisruptionBudget, index: LabelIndex[T]) -> Sequence[T]:
     """Return the objects that the budget may select. Check each with `budget_selects`."""
     selector = budget.spec.selector
     return () if selector is None else index.candidates(budget.namespace, selector.match_labels or {})

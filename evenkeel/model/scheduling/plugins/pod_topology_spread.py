@@ -112,7 +112,7 @@ def _score(pod: PodInfo, nodes: Sequence[NodeInfo], state: ClusterState) -> Sequ
             domain: count * weight + empty_penalty for domain, count in counts.items()
         }
         penalty_of[None] = 0  # for the nodes without the label
-        penalties = list(map(add, penalties, map(penalty_of.get, domains, repeat(empty_penalty))))
+        penalties = list(map(add, penalties, map(penalty_of.get, domains, repeat(empty_penalty)), strict=False))
     rounded = list(map(round, penalties))
     lowest = min(rounded)
     highest = max(rounded)

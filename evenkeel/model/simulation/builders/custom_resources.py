@@ -145,7 +145,7 @@ def _describe(resource: Object, snapshot: Snapshot) -> _Description | Exception 
             _decode(operand, resource, resource.api_version) for operand in operands.describe(resource, snapshot)
         ]
         return _Description(objects, operands.replaced_object(resource))
-    except (Unreadable, msgspec.ValidationError):
+    except Unreadable, msgspec.ValidationError:
         return None
     except LimitError:
         raise

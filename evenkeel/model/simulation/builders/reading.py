@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TypeVar
 
 from evenkeel.base.result.reasons import Reason
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 
-T = TypeVar("T", bound=Object)
 
-
-def list_if_readable(snapshot: Snapshot, model: type[T]) -> Sequence[T]:
+def list_if_readable[T: Object](snapshot: Snapshot, model: type[T]) -> Sequence[T]:
     """Return all objects of a kind, or none if it could not be listed."""
     return () if model in snapshot.unreadable else snapshot.list_objects(model)
 

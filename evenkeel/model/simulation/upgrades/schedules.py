@@ -46,7 +46,7 @@ def leave_a_pause(budgets: Sequence[Mapping[str, Any]]) -> bool:
             if end <= now:
                 return True
             now = end
-    except (ValueError, OverflowError):  # a date that does not exist, or a duration of millennia
+    except ValueError, OverflowError:  # a date that does not exist, or a duration of millennia
         return False
     return False
 

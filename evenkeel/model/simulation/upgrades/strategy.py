@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, ClassVar, NamedTuple, Self, TypeVar
+from typing import Any, ClassVar, NamedTuple, Self
 
 from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.wording import join_truncated
@@ -17,8 +17,6 @@ from evenkeel.model.simulation.model import Cluster, Owner, SimulatedPod, Trigge
 from evenkeel.model.simulation.registry import controller_for
 from evenkeel.model.simulation.timeline import Deadline
 from evenkeel.model.simulation.timings import FAST_NODE_PROVISIONING_S, NODE_PROVISIONING_S
-
-T = TypeVar("T")
 
 
 class Caveat(NamedTuple):
@@ -97,7 +95,7 @@ class Pool:
         """The pods that the drains of its nodes evict."""
         return [pod for node in self.nodes for pod in pods_on(node) if controller_for(pod.owner).evictable]
 
-    def setting(self, value: T | None, default: T, label: str) -> T:
+    def setting[T](self, value: T | None, default: T, label: str) -> T:
         """Return `value`, or else the provider's default, which is then recorded under its `label`."""
         if value is not None:
             return value

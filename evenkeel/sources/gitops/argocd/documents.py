@@ -18,7 +18,7 @@ def parse(content: str, label: str) -> list[Any]:
     """
     try:
         return [value for value, _ in load_documents(content) if value is not None]
-    except (yaml.YAMLError, RecursionError):
+    except yaml.YAMLError, RecursionError:
         raise SourceError(f"{label} is not valid YAML; correct it") from None
 
 

@@ -80,7 +80,7 @@ def _walk_files(start: Path) -> Iterator[Path]:
 def _matches_directory(path: str, pattern: str) -> bool:
     """Match like Go's `path.Match`, in which neither `*` nor `**` matches a slash."""
     segments, patterns = path.split("/"), pattern.replace("[^", "[!").split("/")
-    return path != "." and len(segments) == len(patterns) and all(map(fnmatchcase, segments, patterns))
+    return path != "." and len(segments) == len(patterns) and all(map(fnmatchcase, segments, patterns, strict=True))
 
 
 def _matches_file(path: str, pattern: str) -> bool:

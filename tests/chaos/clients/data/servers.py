@@ -132,7 +132,7 @@ def redis(home: Path, *options: str) -> Server:
     return Server([executable.path, *fixed, *options], executable.environment, home, port)
 
 
-def sentinel(home: Path, primary: int) -> Server:
+def redis_sentinel(home: Path, primary: int) -> Server:
     """Start a Sentinel with a quorum of 1 for the service `shop`. It marks a silent primary down after 0.5 s."""
     port = free_port()
     file = home / f"sentinel-{port}.conf"

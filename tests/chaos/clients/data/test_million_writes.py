@@ -31,7 +31,7 @@ class SentinelGroup:
         self._cleanup = cleanup
         first = self._start_server()
         self._servers = {first.port: first}
-        self._sentinel = servers.sentinel(home, first.port)
+        self._sentinel = servers.redis_sentinel(home, first.port)
         cleanup.callback(self._sentinel.kill)
         self.url = f"redis+sentinel://127.0.0.1:{self._sentinel.port}/shop/0?wait=2"
         for _ in range(2):

@@ -116,10 +116,10 @@ def test_no_write_is_lost_that_waited_for_a_replica(home: Path) -> None:
 def test_clients_find_the_new_primary_through_sentinel(home: Path) -> None:
     with ExitStack() as cleanup:
         system = ReplicatedServers(home, cleanup)
-        sentinel = servers.sentinel(home, system.primary.port)
-        cleanup.callback(sentinel.kill)
+        monitor = servers.redis_sentinel(home, system.primary.port)
+        cleanup.callback(monitor.kill)
         for _ in attempts(TIMEOUT_S, 0.1):
-            with client.Redis(port=sentinel.port) as connection:
+            with client.Redis(port=monitor.port) as connection:
                 if connection.sentinel_master("shop")["num-slaves"] == 2:
                     break
 
@@ -128,7 +128,7 @@ def test_clients_find_the_new_primary_through_sentinel(home: Path) -> None:
             system.primary.kill()
             wait_for_writes(workload, 20)
 
-        summary = check(f"redis+sentinel://127.0.0.1:{sentinel.port}/shop/0?wait=1", disrupt)
+        summary = check(f"redis+sentinel://127.0.0.1:{monitor.port}/shop/0?wait=1", disrupt)
     assert summary.verdict is Verdict.PASS, summary.message
 
 

@@ -79,7 +79,7 @@ class LocalServer:
                         await asyncio.sleep(30)
                 if b"connection: close" in head:
                     return
-        except (asyncio.IncompleteReadError, ConnectionError):
+        except asyncio.IncompleteReadError, ConnectionError:
             pass
         finally:
             writer.close()

@@ -156,7 +156,7 @@ def parse_log(text: str, key: str, requests: Sequence[Probe]) -> list[LogLine]:
             try:
                 samples = [_parse_sample(probe, requests) for probe in probes]
                 lines.append(LogLine(int(first_field), int(written) / 1e6, samples))
-            except (ValueError, IndexError):
+            except ValueError, IndexError:
                 continue
         elif not lines and line:
             raise LogError(f"the in-cluster prober did not start: {line[:200]}")

@@ -19,8 +19,8 @@ from pathlib import Path
 SOURCE = Path(__file__).with_name("prober.c")
 RELAY_SOURCE = SOURCE.with_name("relay.c")
 COMPILER_LOCK = Path(__file__).with_name("compiler.lock")
-ZIG_VERSION = "0.17.0"  # compiler.lock and pyproject.toml pin the `ziglang` package to the same version
-COMPILER_FLAGS = ("-std=c11", "-Os", "-Wall", "-Wextra", "-Werror", "-static", "-s")
+ZIG_VERSION = "0.17.1"  # compiler.lock and pyproject.toml pin the `ziglang` package to the same version
+COMPILER_FLAGS = ("-std=c23", "-Os", "-Wall", "-Wextra", "-Werror", "-static", "-s")
 COMPILER_TARGETS = {"amd64": "x86_64-linux-musl", "arm64": "aarch64-linux-musl"}
 """The compiler's target for each value of a node's `status.nodeInfo.architecture`."""
 

@@ -30,7 +30,7 @@
  *     LINE_NUMBER NOW [TARGET,SEQ,OUTCOME,STATUS,DUE,SENT,FINISHED,CONTENT]...
  *
  * Times are microseconds since the start by CLOCK_BOOTTIME, which can't be set and keeps running during a suspend.
- * Outcomes and contents are those of ../sample.py. Probes are sent when they are due, without waiting for earlier ones.
+ * Outcomes and contents are those of history/sample.py. Probes are sent when they are due, without waiting for earlier ones.
  * A probe that is more than one interval late is not sent, and is logged as SKIPPED. After status 429 a target pauses as
  * in backoff.py, and the probes that are due meanwhile are logged as THROTTLED.
  */
@@ -94,7 +94,7 @@ struct target {
 	int reuse;
 	struct slot pool[POOL_SIZE];
 	size_t cookie_offset;
-	struct jar *jar; /* NULL unless the target is a session */
+	struct jar *jar; /* nullptr unless the target is a session */
 	int rejected, unaccepted; /* consecutive responses: with an unaccepted status below 500, and of any kind */
 };
 
@@ -106,7 +106,7 @@ struct probe {
 	int matched; /* the expected text was in the response */
 	int borrowed; /* the connection came from the pool */
 	int persistent, spent; /* the server keeps connections alive; this one can't take another request anyway */
-	char *request; /* with the Cookie header, until it is sent; NULL: the target's request is sent as it is */
+	char *request; /* with the Cookie header, until it is sent; nullptr: the target's request is sent as it is */
 	size_t request_size;
 	struct offer *offer;
 	uint32_t seq;
@@ -330,7 +330,7 @@ static size_t build_dns_query(const struct probe *probe, unsigned char *query)
 	memset(query, 0, 12);
 	query[0] = (unsigned char)(probe->seq >> 8), query[1] = (unsigned char)probe->seq;
 	query[2] = query[5] = 1; /* recursion desired; one question */
-	for (char *label = strtok(name, "."); label; label = strtok(NULL, ".")) {
+	for (char *label = strtok(name, "."); label; label = strtok(nullptr, ".")) {
 		size_t size = strlen(label);
 		if (size > 63)
 			return 0;
@@ -479,7 +479,7 @@ static void send_request(struct probe *probe)
 	if (probe->written < probe->request_size)
 		return;
 	free(probe->request); /* now, because many probes may be waiting for a server that hangs */
-	probe->request = NULL;
+	probe->request = nullptr;
 	probe->state = READING;
 }
 
@@ -493,7 +493,7 @@ static void search_expected(struct probe *probe, const char *data, size_t size)
 	memcpy(joined, probe->tail, probe->tail_size);
 	memcpy(joined + probe->tail_size, data, size);
 	size += probe->tail_size;
-	probe->matched = memmem(joined, size, config->expected, config->expected_size) != NULL;
+	probe->matched = memmem(joined, size, config->expected, config->expected_size) != nullptr;
 	probe->tail_size = size < config->expected_size ? size : config->expected_size;
 	memcpy(probe->tail, joined + size - probe->tail_size, probe->tail_size);
 }
@@ -550,7 +550,7 @@ static int http_headers_end(struct probe *probe)
 	return probe->chunked || probe->remaining ? PENDING : http_complete(probe);
 }
 
-/* Cuts the text before the next `separator` off `*rest`, and trims it. `*rest` becomes NULL after the last one. */
+/* Cuts the text before the next `separator` off `*rest`, and trims it. `*rest` becomes nullptr after the last one. */
 static char *next_field(char **rest, const char *separator)
 {
 	char *field = strsep(rest, separator);
@@ -646,7 +646,7 @@ static int http_line(struct probe *probe, char *text)
 		return PENDING;
 	case HEADER:
 		if (!strncasecmp(text, "transfer-encoding:", 18))
-			probe->chunked = strcasestr(text, "chunked") != NULL;
+			probe->chunked = strcasestr(text, "chunked") != nullptr;
 		if (!strncasecmp(text, "content-length:", 15)) {
 			int64_t length = parse_number(text + 15, 10);
 			if (length < 0 || (probe->remaining >= 0 && probe->remaining != length))
@@ -804,7 +804,7 @@ static void read_resolv_conf(const char *path)
 	while (file && fgets(text, sizeof text, file)) {
 		char *word = strtok(text, " \t\n");
 		int is_nameserver = word && !strcmp(word, "nameserver"), is_search = word && !strcmp(word, "search");
-		while ((is_nameserver || is_search) && (word = strtok(NULL, " \t\n"))) {
+		while ((is_nameserver || is_search) && (word = strtok(nullptr, " \t\n"))) {
 			char *port = strchr(word, '#'); /* ADDRESS#PORT as in dig and dnsmasq; a real file has no port */
 			if (port)
 				*port++ = 0;
@@ -872,7 +872,7 @@ int main(int argc, char **argv)
 		}
 		int64_t wait_us = next_wakeup - now();
 		struct timespec wait = {.tv_nsec = wait_us > 0 ? wait_us * 1000 : 0};
-		ppoll(polled, (nfds_t)polled_count, &wait, NULL);
+		ppoll(polled, (nfds_t)polled_count, &wait, nullptr);
 		for (int i = 0; i < polled_count; i++) { /* read what has arrived before checking the timeout */
 			struct probe *probe = polled_probes[i];
 			if (polled[i].revents && probe->state == RESOLVING)

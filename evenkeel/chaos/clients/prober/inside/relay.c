@@ -77,7 +77,7 @@ static void release(struct connection *connection)
 
 static void reset(struct connection *connection, enum kind reason)
 {
-	send_frame(reason, connection->id, 0, NULL);
+	send_frame(reason, connection->id, 0, nullptr);
 	release(connection);
 }
 
@@ -102,9 +102,9 @@ static void open_connection(uint32_t id, const char *host)
 {
 	struct addrinfo *addresses, tcp = {.ai_socktype = SOCK_STREAM};
 	if (connection_count == MAX_CONNECTIONS)
-		send_frame(EXHAUSTED, id, 0, NULL);
+		send_frame(EXHAUSTED, id, 0, nullptr);
 	else if (getaddrinfo(host, host + strlen(host) + 1, &tcp, &addresses))
-		send_frame(RESET, id, 0, NULL);
+		send_frame(RESET, id, 0, nullptr);
 	else {
 		connections[connection_count] = (struct connection){.id = id, .fd = -1, .opened_ms = now_ms(),
 		    .addresses = addresses, .untried = addresses, .connecting = 1, .credit = WINDOW};
@@ -114,7 +114,7 @@ static void open_connection(uint32_t id, const char *host)
 
 static void enqueue(struct connection *connection, const char *payload, size_t size)
 {
-	char *queue = all_queued + size <= MAX_QUEUED ? realloc(connection->queue, connection->queued + size) : NULL;
+	char *queue = all_queued + size <= MAX_QUEUED ? realloc(connection->queue, connection->queued + size) : nullptr;
 	if (!queue) {
 		reset(connection, EXHAUSTED);
 		return;
@@ -130,14 +130,14 @@ static struct connection *find(uint32_t id)
 	for (size_t i = connection_count; i-- > 0;)
 		if (connections[i].id == id && connections[i].fd >= 0)
 			return &connections[i];
-	return NULL;
+	return nullptr;
 }
 
 static void handle_frame(enum kind kind, uint32_t id, size_t size, const char *payload)
 {
 	struct connection *connection;
 	if (kind == PING)
-		send_frame(PING, 0, 0, NULL);
+		send_frame(PING, 0, 0, nullptr);
 	else if (kind == OPEN)
 		open_connection(id, payload);
 	else if (!(connection = find(id)))
@@ -197,10 +197,10 @@ static int pass_request(struct connection *connection)
 	memmove(connection->queue, connection->queue + size, connection->queued -= (size_t)size);
 	if (!connection->queued) {
 		free(connection->queue);
-		connection->queue = NULL;
+		connection->queue = nullptr;
 	}
 	if ((connection->delivered += (size_t)size) >= WINDOW / 4) {
-		send_frame(CREDIT, connection->id, connection->delivered, NULL);
+		send_frame(CREDIT, connection->id, connection->delivered, nullptr);
 		connection->delivered = 0;
 	}
 	return 1;
@@ -225,7 +225,7 @@ static void serve(struct connection *connection, short events)
 		ssize_t size = pass_response(connection);
 		failed = size < 0 && errno != EAGAIN;
 		if ((connection->server_ended = size == 0))
-			send_frame(END, connection->id, 0, NULL);
+			send_frame(END, connection->id, 0, nullptr);
 	}
 	if (failed) {
 		while (pass_response(connection) > 0) /* a server may say why before it resets */
