@@ -6,6 +6,7 @@ import ast
 from pathlib import Path
 
 DIRECTORY = Path(__file__).parents[2] / "examples" / "availability"
+POLICY = "evenkeel.yaml"
 TUTORIAL = "first-tests.md"
 MODULES = ("web", "cache", "database", "autoscaling", "nodes")  # the last one moves the lab's own pods
 

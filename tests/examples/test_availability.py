@@ -10,7 +10,7 @@ import pytest
 from evenkeel.kube.clusters import versions
 from evenkeel.lab.systems import redis
 from tests.documentation import tutorial
-from tests.examples.availability import DIRECTORY, FAILURES, MODULES, TUTORIAL, sources
+from tests.examples.availability import DIRECTORY, FAILURES, MODULES, POLICY, TUTORIAL, sources
 
 
 def test_the_lab_runs_every_module() -> None:
@@ -47,6 +47,13 @@ def test_an_expected_failure_names_one_line(variant: str) -> None:
 def test_the_readme_quotes_an_example() -> None:
     example = sources("database")["test_another_member_takes_over_from_a_frozen_leader"]
     assert "\n".join(example) in (DIRECTORY.parents[1] / "README.md").read_text()
+
+
+def test_the_documented_commands_name_the_policy() -> None:
+    """A policy with `disruption` is an error if it is only found."""
+    commands = re.findall(r"^ +pytest .*", (DIRECTORY / "README.md").read_text(), re.M)
+    assert commands
+    assert [command for command in commands if f"--policy={POLICY}" not in command.split()] == []
 
 
 def test_every_fenced_block_of_the_tutorial_is_saved_or_run() -> None:

@@ -33,7 +33,7 @@ from evenkeel.lab.systems import redis, volumes
 from evenkeel.testing import eventually
 from tests import programs
 from tests.documentation import tutorial
-from tests.examples.availability import DIRECTORY, FAILURES, MODULES, TUTORIAL
+from tests.examples.availability import DIRECTORY, FAILURES, MODULES, POLICY, TUTORIAL
 from tests.lab.killing import steady
 
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="examples"), pytest.mark.usefixtures("broken_workload")]
@@ -103,7 +103,7 @@ def run(lab: Lab, environment: dict[str, str], tmp_path: Path) -> Run:
         report = tmp_path / "junit.xml"
         command = [
             *(sys.executable, "-m", "pytest", f"test_{module}.py", "-v", "--durations=0", f"--junitxml={report}"),
-            *("--cluster=lab", "--allow-disruption", "--accept-outage", "--storage-class=local"),
+            *("--cluster=lab", "--allow-disruption", "--accept-outage", f"--policy={POLICY}", "--storage-class=local"),
             "--node-port-host=127.0.0.1",
             f"--node-port-offset={layout.HOST_NODE_PORTS[0] - layout.FORWARDED_NODE_PORTS[0]}",
             *options,
