@@ -7,13 +7,12 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Any
 
-from promql_parser import Expr
-
 from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, parse_expression
 from evenkeel.kube.objects.cluster import ConfigMap
 from evenkeel.kube.objects.observability import PrometheusRule
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.kube.unstructured import mappings, parse_embedded_yaml, text
+from evenkeel.prometheus.syntax import Expr
 
 SYNTHETIC_METRICS = frozenset({"up", "ALERTS", "ALERTS_FOR_STATE"})  # Prometheus makes them itself
 

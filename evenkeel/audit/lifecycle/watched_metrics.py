@@ -5,7 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping
 
-from promql_parser import (
+from evenkeel.kube.snapshot.snapshot import Unreadable
+from evenkeel.prometheus.syntax import (
     AggregateExpr,
     BinaryExpr,
     Call,
@@ -23,8 +24,6 @@ from promql_parser import (
     parse,
     register_extra_functions,
 )
-
-from evenkeel.kube.snapshot.snapshot import Unreadable
 
 COMPARISON_OPERATORS = ("==", "!=", "<=", "<", ">=", ">")
 STATUS_CODE_LABELS = frozenset(

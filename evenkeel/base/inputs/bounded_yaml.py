@@ -21,6 +21,7 @@ MAX_DEPTH = 200
 MAX_ALIAS_EXPANSION = 20
 """The maximum factor by which aliases may enlarge a document."""
 _Loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
+_TOO_DEEP = f"the YAML is nested more than {MAX_DEPTH} levels deep"
 _DEEP_INDENT = f"[ \\-?:]{{{MAX_DEPTH}}}"
 _DEEP_FIRST_LINE = re.compile(_DEEP_INDENT)
 _DEEP_LATER_LINE = re.compile(f"\n{_DEEP_INDENT}")  # separate patterns: a search that starts with a literal is fast
@@ -80,11 +81,12 @@ def _check_depth(text: str) -> None:
             if isinstance(event, yaml.CollectionStartEvent):
                 depth += 1
                 if depth > MAX_DEPTH:
-                    raise YamlLimitError(f"the YAML is nested more than {MAX_DEPTH} levels deep")
+                    raise YamlLimitError(_TOO_DEEP)
             elif isinstance(event, yaml.CollectionEndEvent):
                 depth -= 1
-    except yaml.MarkedYAMLError:
-        return  # the loader stops at the same place and reports the error
+    except yaml.MarkedYAMLError as error:  # the loader stops at the same place, and reports any other error
+        if error.problem == "exceeded maximum nesting depth":  # libyaml's scanner reads ahead, and has its own limit
+            raise YamlLimitError(_TOO_DEEP) from None
 
 
 def check_aliases(node: Any) -> None:

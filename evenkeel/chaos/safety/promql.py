@@ -6,7 +6,9 @@ import math
 import re
 from fnmatch import fnmatchcase
 
-from promql_parser import (
+from evenkeel.base.wording import join_truncated
+from evenkeel.prometheus.client import Prometheus, PrometheusError
+from evenkeel.prometheus.syntax import (
     AggregateExpr,
     BinaryExpr,
     Call,
@@ -19,9 +21,6 @@ from promql_parser import (
     parse,
     walk,
 )
-
-from evenkeel.base.wording import join_truncated
-from evenkeel.prometheus.client import Prometheus, PrometheusError
 
 COMPARISON_OPERATORS = ("==", "!=", "<", "<=", ">", ">=")
 # The prefixes of the functions that ignore the values of series.

@@ -7,7 +7,6 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 
 from msgspec.structs import replace
-from promql_parser import VectorSelector
 
 from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, metric_name, parse_expression
 from evenkeel.base import progress
@@ -34,6 +33,7 @@ from evenkeel.prometheus import ready_pods
 from evenkeel.prometheus.client import Prometheus, PrometheusError
 from evenkeel.prometheus.own_series import ClusterFacts, OwnSeries, identify
 from evenkeel.prometheus.series import ClockOffset, Series, most_frequently_scraped, scrape_interval
+from evenkeel.prometheus.syntax import VectorSelector
 
 logger = logging.getLogger("evenkeel.experiments")
 
