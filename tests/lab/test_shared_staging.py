@@ -80,7 +80,9 @@ def test_the_role_edit_finds_the_weakness_passes_its_fix_and_leaves_nothing_behi
     deploy(staging, "fixed")
     staging.kubectl("wait", "hpa/c08-web", "--for=condition=ScalingActive", "--timeout=150s")
     before = contents(staging)
-    fixed = staging.prove(*options)
+    # JSON in response to the default request could be a login page. That can show a weakness, but can't pass.
+    probes = {f"{staging.name}/c08-web": [{"path": "/", "expect_text": "invoice", "timeout_s": 2}]}
+    fixed = staging.prove(*options, policy={"probes": probes})
     assert fixed.code == 0, fixed.output
     assert {test.test.column for test in fixed.plan.tested} >= {"pod", "rollout"}
     assert contents(staging) == before
