@@ -159,7 +159,8 @@ def test_an_estimated_overload_happens_and_the_recommended_replicas_prevent_it(
     peak = Usage(f"Deployment {namespace}/web", UsageSource.PROMETHEUS, {"web": PEAK_MILLICORES})
     monkeypatch.setattr(cpu_usage, "weekly_peaks", lambda *_: RecordedUsage([peak]))  # the lab has no last week
 
-    estimate, experiment, failing_s = fail_a_node(lab, namespace, tmp_path / "two")
+    # The survivor may fail every request for a while. Unless that is accepted, the fault would end early.
+    estimate, experiment, failing_s = fail_a_node(lab, namespace, tmp_path / "two", "--accept-outage")
     cause = estimate.causes[0]
     checks = {check.name: check for check in experiment.checks}
     assert cause.code is CauseCode.OVERLOAD
