@@ -328,4 +328,4 @@ def _read[T: Object](rest: Rest, kind: str, namespace: str, name: str, model: ty
 
 
 def _declaration(owner: _Owner) -> str:
-    return f"if its data may be lost, add this to the policy: `disruption: {{disposable_data: [{owner.key}]}}`"
+    return f"if its data may be lost, add this to your --policy file: `disruption: {{disposable_data: [{owner.key}]}}`"
