@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
-from inspect import Parameter, Signature, signature
+from inspect import Parameter, signature
 from typing import Any, NamedTuple
 
 import typer
 
-from evenkeel.cli.options import Command
+from evenkeel.cli.options import Command, set_parameters
 from evenkeel.cli.output import exit_with_error
 
 
@@ -39,12 +39,11 @@ def with_modes(*modes: Mode) -> Callable[[Command], Command]:
             function = _choose(default, modes, options, given, values.get("output", "text"))
             function(**{name: values[name] for name in _parameters(function)})
 
-        # Typer reads the options from the signature, so give the command the parameters of all the functions.
         parameters = {"invocation": Parameter("invocation", Parameter.KEYWORD_ONLY, annotation=typer.Context)}
         for function in (default, *(mode.function for mode in modes)):
             for name, parameter in _parameters(function).items():
                 parameters.setdefault(name, parameter.replace(kind=Parameter.KEYWORD_ONLY))
-        command.__signature__ = Signature(list(parameters.values()))  # type: ignore[attr-defined]
+        set_parameters(command, list(parameters.values()))
         command.__name__, command.__doc__ = default.__name__, default.__doc__
         return command
 

@@ -48,6 +48,12 @@ def to_arguments(**options: object) -> list[str]:
     return arguments
 
 
+def set_parameters(command: Command, parameters: list[Parameter]) -> None:
+    """Make Typer see these parameters. It reads both the signature and the annotations."""
+    command.__signature__ = Signature(parameters)  # type: ignore[attr-defined]
+    command.__annotations__ = {parameter.name: parameter.annotation for parameter in parameters}
+
+
 def with_options(
     group: OptionGroup, name: str, convert: Callable[..., Any] = to_arguments
 ) -> Callable[[Command], Command]:
@@ -69,7 +75,7 @@ def with_options(
             Parameter(option, Parameter.KEYWORD_ONLY, default=default, annotation=kind)
             for option, (kind, default) in group.items()
         ]
-        wrapper.__signature__ = Signature(parameters)  # type: ignore[attr-defined]
+        set_parameters(wrapper, parameters)
         return wrapper
 
     return decorate

@@ -59,8 +59,7 @@ def prove(
 ) -> None:
     """Test a service or a namespace with real faults, and roll every change back.
 
-    Disrupts every workload and dependency under real requests. Each weakness is confirmed, and comes with its cause
-    and a failing test.
+    Disrupts every workload and dependency under real requests. Each confirmed weakness gets a cause and a test.
 
     With --fault, it injects the faults that you choose into --app instead.
 

@@ -38,6 +38,15 @@ def test_help_lists_nine_commands_with_audit_first() -> None:
     assert listed == ["audit", "init", "fix", "explain", "run", "prove", "report", "cluster", "lab"]
 
 
+def test_every_parameter_of_every_command_has_help():
+    pending, without_help = [command_line()], []
+    while pending:
+        command = pending.pop()
+        pending += getattr(command, "commands", {}).values()
+        without_help += [(command.name, parameter.name) for parameter in command.params if not parameter.help]
+    assert without_help == []
+
+
 def test_help_summarizes_each_command_as_its_own_help_does() -> None:
     commands = command_line().commands
     assert {name: str(command.help).partition("\n")[0] for name, command in commands.items()} == main.SUMMARIES
