@@ -22,7 +22,12 @@ class Clock:
         time.sleep(seconds)
 
     def wait(self, event: Event, seconds: float) -> bool:
-        return event.wait(seconds)
+        # Some builds of Python, such as conda-forge's, time out by the wall clock, and so too early if it jumps.
+        deadline = time.monotonic() + seconds
+        while not event.wait(seconds):
+            if (seconds := deadline - time.monotonic()) <= 0:
+                return False
+        return True
 
 
 current = Clock()
