@@ -82,7 +82,7 @@ def test_a_signal_that_stays_blocked_is_not_proven(
     chaos: Chaos, pod: RunningPod, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(process_signal, "Timing", lambda **_: Timing(verify_timeout_s=1))
-    start_worker(pod, "pthread_sigmask(SIG_BLOCK, [SIGHUP])")
+    start_worker(pod, "signal(SIGHUP, SIG_DFL); pthread_sigmask(SIG_BLOCK, [SIGHUP])")  # nohup leaves it ignored
     with pytest.raises(Failed, match="pending"), chaos.signal("SIGHUP", process="worker"):
         raise AssertionError
 
