@@ -27,6 +27,10 @@ _ACTIONS: Mapping[Scenario | Stage, str] = {
     Scenario.CONTROL_PLANE: "cut the power of control-plane node {}",
     Scenario.DRAIN: "drain node {}",
 }
+_AFTER_KILL = (
+    "Let SIGTERM reach the server (a start script must `exec` it), and let the server then finish open requests, close "
+    "kept-alive connections and exit. If it does so already, raise `terminationGracePeriodSeconds`."
+)
 _WEAKNESSES = {
     WeaknessKind.READY_TOO_EARLY: (
         "Ready too early: new pods of {service} get requests before they can serve them.",
@@ -127,6 +131,8 @@ def describe_weakness(weakness: Weakness, prefix: str = "") -> str:
     service, dependency = (_short(name, prefix) for name in (weakness.culprit, weakness.dependency))
     if weakness.kind is WeaknessKind.NO_RECOVERY and not dependency:
         return f"No recovery: requests or pods keep failing after {service} is disrupted."
+    if weakness.was_killed:
+        return f"Requests cut at shutdown: pods of {service} keep serving until they are killed."
     return _WEAKNESSES[weakness.kind][0].format(service=service, dependency=dependency or "a dependency")
 
 
@@ -134,6 +140,8 @@ def remedy(weakness: Weakness) -> str:
     """Return what to do about the weakness."""
     if weakness.kind is WeaknessKind.HIDDEN_DEPENDENCY and "/" not in weakness.dependency:
         return "Give it a fallback."
+    if weakness.was_killed:
+        return _AFTER_KILL
     if weakness.is_incurable:
         return (
             "The restarts that were tried did not cure this. Find what the fault has lost or changed in the state "

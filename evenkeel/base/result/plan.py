@@ -145,6 +145,7 @@ class Weakness(Struct, frozen=True, omit_defaults=True):
     is_incurable: Annotated[bool, Meta(description="no restart cured it, so its fault was not repeated")] = False
     invariant: Annotated[Invariant | None, Meta(description="the one that it violates; null: a design choice")] = None
     shares_service: Annotated[bool, Meta(description="`workload` is one of several behind the Service")] = False
+    was_killed: Annotated[bool, Meta(description="its pods had to be killed at the end of their grace period")] = False
 
     @property
     def culprit(self) -> str:

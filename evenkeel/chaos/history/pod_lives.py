@@ -9,8 +9,11 @@ from math import inf
 
 from evenkeel.chaos.history.cluster_history import ClusterHistory, Seen
 from evenkeel.kube.objects.event import Event
-from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.objects.pod import ContainerStatus, Pod
 from evenkeel.kube.rest import Rest, RestError, resource_path
+
+SIGKILL_EXIT_CODE = 137
+WATCH_DELAY_S = 1.0  # the deletion of a pod may be seen this much later than the kubelet sees it
 
 
 @dataclass
@@ -28,6 +31,7 @@ class PodLife:
     exit_code: int = 0  # of the container that restarted last
     deleted: float = inf
     exited: float = inf  # the kubelet reports this a second or two late
+    killed: float = inf  # the end of its grace period, if a container was still running then
 
     @property
     def is_ready(self) -> bool:
@@ -60,6 +64,9 @@ class PodLives(ClusterHistory):
         containers = pod.status.container_statuses or ()
         if pod.metadata.deletion_timestamp:
             life.deleted = min(life.deleted, at)
+            deadline = life.deleted + pod.spec.grace_seconds
+            if life.exited == inf and at >= deadline - WATCH_DELAY_S and any(map(_was_killed, containers)):
+                life.killed = deadline
             if all(status.state.terminated for status in containers):
                 life.exited = min(life.exited, at)
             return
@@ -74,6 +81,12 @@ class PodLives(ClusterHistory):
                 (last.exit_code for status in statuses if (last := status.last_state.terminated)), default=0
             )
         self._restarts[life.uid] = restarts
+
+
+def _was_killed(status: ContainerStatus) -> bool:
+    """The same code with another reason means a lack of memory, or a container that the kubelet can't find."""
+    end = status.state.terminated
+    return end is not None and (end.exit_code, end.reason) == (SIGKILL_EXIT_CODE, "Error")
 
 
 def liveness_kills(rest: Rest, namespace: str) -> Counter[str]:

@@ -101,6 +101,9 @@ class Sample(Call, frozen=True, array_like=True, kw_only=True):
     outcome: ProbeOutcome
     status: int
     content: Content = Content.TEXT
+    # Since the previous request, the server has closed an idle connection without notice, and not for its idle timeout.
+    # Only the in-cluster prober reports this.
+    follows_drop: bool = False
 
     @property
     def due(self) -> float:
@@ -117,6 +120,8 @@ class Sample(Call, frozen=True, array_like=True, kw_only=True):
         outcome: ProbeOutcome,
         status: int = 0,
         content: Content = Content.TEXT,
+        *,
+        follows_drop: bool = False,
     ) -> Sample:
         error = ERRORS.get(outcome, f"status {status}")
         return cls(
@@ -129,6 +134,7 @@ class Sample(Call, frozen=True, array_like=True, kw_only=True):
             outcome=outcome,
             status=status,
             content=content,
+            follows_drop=follows_drop,
         )
 
 

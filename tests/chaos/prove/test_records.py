@@ -7,6 +7,7 @@ from math import inf
 from typing import Any
 
 import msgspec
+import pytest
 
 from evenkeel.chaos.clients.probes.probes import _history
 from evenkeel.chaos.history.cluster_history import Seen
@@ -90,6 +91,24 @@ def test_a_pod_that_stops_is_deleted_and_then_exits_without_turning_unready() ->
     history.remove_pod("a", Seen(9, 9))
     life = history.lives["a"]
     assert (life.deleted, life.exited, life.unready, life.is_ready) == (1, 3, [], False)
+
+
+@pytest.mark.parametrize(
+    ("stops_s", "code", "reason", "killed"),
+    [
+        pytest.param(30, 137, "Error", 31, id="killed"),
+        pytest.param(30, 0, "Completed", inf, id="just in time"),
+        pytest.param(30, 137, "OOMKilled", inf, id="out of memory"),
+        pytest.param(30, 137, "ContainerStatusUnknown", inf, id="lost by the kubelet"),
+        pytest.param(2, 137, "Error", inf, id="deleted with a shorter grace period"),
+    ],
+)
+def test_a_pod_was_killed_only_if_sigkill_ended_it_after_its_grace_period(
+    stops_s: int, code: int, reason: str, killed: float
+) -> None:
+    ended = pod("a", deleted=True, state={"terminated": {"exitCode": code, "reason": reason}})
+    history = lives(pod("a"), *[pod("a", deleted=True)] * stops_s, *[ended] * 40)
+    assert history.lives["a"].killed == killed
 
 
 def test_a_pod_that_is_deleted_by_force_stops_at_once() -> None:

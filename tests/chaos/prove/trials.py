@@ -6,7 +6,7 @@ A fault is injected at 0 s, is in place from 1 s, and is lifted at 20 s. The pod
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from math import inf
 from typing import Any, NamedTuple
 
@@ -58,6 +58,7 @@ def requests(
     service: str,
     *periods: Failing,
     stalls: Iterable[tuple[float, float]] = (),
+    drops: Collection[float] = (),
     end: int = END,
     content: Content = Content.TEXT,
     **fields: Any,
@@ -78,7 +79,7 @@ def requests(
         replace(sample, error="late") if sample.ok and sample.duration_s > probe.timeout_s else sample
         for sample in samples
     ]
-    samples = [replace(sample, content=content) for sample in samples]
+    samples = [replace(sample, content=content, follows_drop=sample.start in drops) for sample in samples]
     return Requests(name, CallHistory(samples, START, end, stalls=list(stalls)), service, probe)
 
 

@@ -29,6 +29,7 @@ class Cause(NamedTuple):
     kind: Kind
     evidence: str
     requests: Requests | None = None
+    was_killed: bool = False
 
 
 def explain(scene: Scene, violation: Occurrence) -> Occurrence:
@@ -43,6 +44,8 @@ def explain(scene: Scene, violation: Occurrence) -> Occurrence:
         return violation
     if cause.requests is None:
         return replace(violation, weakness=structs.replace(weakness, kind=cause.kind, evidence=cause.evidence))
+    if cause.was_killed:
+        return invariants.cut_by_kill(scene, cause.evidence, cause.requests)
     blamed = weakness.service, weakness.dependency
     occurrence = scene.occurrence(weakness.invariant, cause.kind, cause.evidence, cause.requests, blamed)
     return replace(occurrence, error=ERRORS[ProbeOutcome.TIMEOUT]) if cause.kind is Kind.MISSING_TIMEOUT else occurrence
@@ -64,7 +67,9 @@ def _of_failed_requests(scene: Scene, _: Occurrence) -> Cause | None:
         return Cause(Kind.FAILED_REQUESTS, evidence, clients[0])
     for requests in clients:
         if mostly(pods.is_cut(requests, call) for call in trial.failures(requests)):
-            return Cause(Kind.CUT_AT_SHUTDOWN, f"{summary(trial, requests)} while an old pod was stopping", requests)
+            evidence = f"{summary(trial, requests)} while an old pod was stopping"
+            was_killed = pods.are_at_kills([call.end for call in trial.failures(requests)])
+            return Cause(Kind.CUT_AT_SHUTDOWN, evidence, requests, was_killed)
     if all(map(pods.is_cold_start, failed)):
         return Cause(Kind.READY_TOO_EARLY, f"{first_summary} right after a new pod was Ready", clients[0])
     return None

@@ -10,6 +10,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 
+from msgspec import structs
+
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Invariant, Stage
 from evenkeel.base.result.plan import WeaknessKind as Kind
@@ -39,8 +41,9 @@ MIN_HARM_S = 2.0  # a circuit breaker needs some failures to open
 def availability(scene: Scene) -> Iterator[Occurrence]:
     """Yield the violations of availability, which has three rules.
 
-    No fault on pods may end the sessions of clients. A rollout or drain of a replicated service may fail no request. A
-    new pod that is Ready may fail no request after a rollout, a drain or the loss of a pod.
+    No fault on pods may end the sessions of clients. A rollout or drain of a replicated service may fail no request,
+    and may kill no pod that still serves a connection, whether or not a request is running at that instant. A new pod
+    that is Ready may fail no request after a rollout, a drain or the loss of a pod.
     """
     trial, blamed = scene.trial, (scene.service, "")
     sessions = [(requests, _rejected_sessions(trial, requests)) for requests in _recovered(scene)]
@@ -54,14 +57,26 @@ def availability(scene: Scene) -> Iterator[Occurrence]:
         )
     failed = interrupted(scene)
     is_rollout_or_drain = trial.fault.procedure.is_planned
-    if not (is_rollout_or_drain and scene.application.services[scene.service].replicas > 1):
+    must_be_seamless = is_rollout_or_drain and scene.application.services[scene.service].replicas > 1
+    pods = Replacement(trial, scene.service)
+    if not must_be_seamless:
         # Some failures are expected here, so only those on a new, Ready pod count.
-        pods = Replacement(trial, scene.service)
         failed = [requests for requests in failed if len(pods.failed_on_new_pod(requests)) >= MIN_CALLS]
     if failed and (is_rollout_or_drain or trial.fault.kind is Scenario.POD):
         yield scene.occurrence(
             Invariant.AVAILABILITY, Kind.FAILED_REQUESTS, summary(trial, failed[0]), failed[0], blamed
         )
+    if must_be_seamless and (connected := pods.connected_until_kill()):
+        evidence = f"connections for {connected.label} were in use to the end, so any request that runs then is cut"
+        yield cut_by_kill(scene, evidence, connected)
+
+
+def cut_by_kill(scene: Scene, evidence: str, requests: Requests) -> Occurrence:
+    """The occurrence is never faint, because noise kills no pod."""
+    evidence += f"; {Replacement(scene.trial, scene.service).describe_kills()}"
+    blamed = scene.service, ""
+    seen = scene.occurrence(Invariant.AVAILABILITY, Kind.CUT_AT_SHUTDOWN, evidence, requests, blamed, is_faint=False)
+    return replace(seen, weakness=structs.replace(seen.weakness, was_killed=True))
 
 
 def interrupted(scene: Scene) -> list[Requests]:

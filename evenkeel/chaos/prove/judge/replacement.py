@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import dataclass
 from math import inf
 
 from evenkeel.chaos.clients.probes.service_requests import is_by_name
 from evenkeel.chaos.history.calls import Call
-from evenkeel.chaos.history.pod_lives import PodLife
-from evenkeel.chaos.history.sample import ProbeOutcome
-from evenkeel.chaos.prove.judge.trial import REJECTIONS, Requests, Trial, outcome
+from evenkeel.chaos.history.pod_lives import WATCH_DELAY_S, PodLife
+from evenkeel.chaos.history.sample import ProbeOutcome, Sample
+from evenkeel.chaos.prove.judge.trial import REJECTIONS, Requests, Trial, mostly, outcome
 from evenkeel.chaos.prove.plan.durations import PROPAGATION_S
+from evenkeel.report.wording import count
 
 EXIT_REPORT_S = 3.0  # from a container's exit until the API shows it
 _RESPONSES = (*REJECTIONS, ProbeOutcome.NOT_SERVING, ProbeOutcome.OK)  # a pod was reached, and responded
@@ -83,6 +85,33 @@ class Replacement:
             return is_stopping
         was_not_accepted = outcome(call) not in _RESPONSES and pod.has_readiness_probe
         return _may_have_reached(pod, call) and (call.start < pod.deleted or was_not_accepted)
+
+    def describe_kills(self) -> str:
+        """Say how many pods were killed at the end of their grace period. The text is empty if none was."""
+        if not (killed := self._killed):
+            return ""
+        share = f"{len(killed)} of {count(len(self._stopped), 'stopping pod')}"
+        return f"{share} had to be killed after the grace period of {killed[0].killed - killed[0].deleted:.0f} s"
+
+    def are_at_kills(self, times: Collection[float]) -> bool:
+        """Return whether a client has noticed something mostly when pods were killed, and so not by coincidence."""
+        periods = [(pod.killed - WATCH_DELAY_S, pod.exited + PROPAGATION_S) for pod in self._killed]
+        return bool(times) and mostly(any(start <= at <= end for start, end in periods) for at in times)
+
+    def connected_until_kill(self) -> Requests | None:
+        """Return a client whose kept-alive connections were in use until their pod was killed.
+
+        A server that stops gracefully also drops idle connections, but it does so earlier, and waits for busy ones.
+        """
+        for requests in self.trial.of([self.service]):
+            calls = self.trial.calls(requests)
+            if self.are_at_kills([call.start for call in calls if isinstance(call, Sample) and call.follows_drop]):
+                return requests
+        return None
+
+    @property
+    def _killed(self) -> list[PodLife]:
+        return [pod for pod in self._stopped if pod.killed <= self.trial.ended]
 
     @property
     def _stopped(self) -> list[PodLife]:

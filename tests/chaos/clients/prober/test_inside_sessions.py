@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import select
 import socket
 import subprocess
 import threading
@@ -73,6 +74,7 @@ class Seen:
     cookies: list[str | None] = field(default_factory=list)
     bodies: list[bytes] = field(default_factory=list)
     outcomes: list[ProbeOutcome] = field(default_factory=list)
+    drops: list[int] = field(default_factory=list)  # the requests before which a dropped connection was noticed
     log: str = ""
 
 
@@ -141,6 +143,7 @@ def play(tmp_path: Path) -> Play:
                 server.shutdown()
         ordered = [samples[seq] for seq in range(len(steps))]
         seen.outcomes = [sample.outcome for sample in ordered]
+        seen.drops = [sample.seq for sample in ordered if sample.follows_drop]
         # These tests need each response before the next request, unless a step waits for longer than two intervals.
         stalled = any(inside.INTERVAL_S <= s.end - s.scheduled < 2 * inside.INTERVAL_S for s in ordered)
         return seen if not stalled and all(outcome.conclusive for outcome in seen.outcomes) else None
@@ -181,7 +184,32 @@ def test_four_connections_are_used_in_turn_whatever_their_responses_say(play: Pl
 def test_connection_that_cannot_take_another_request_is_replaced_without_a_failure(play: Play, step: Step) -> None:
     seen = play([step, *[OK] * 8], reuse=True)
     assert seen.connections == [0, 1, 2, 3, 4, 1, 2, 3, 4]
-    assert set(seen.outcomes) == {ProbeOutcome.OK}
+    assert (set(seen.outcomes), seen.drops) == ({ProbeOutcome.OK}, [])
+
+
+@pytest.mark.parametrize(
+    ("step", "drops"), [(OK, [POOL_SIZE + 1]), (reply("Connection: close"), [])], ids=["silently", "with notice"]
+)
+def test_the_end_of_an_idle_connection_in_regular_use_is_dated_but_is_no_failure(
+    play: Play, step: Step, drops: list[int]
+) -> None:
+    seen = play([*[OK] * POOL_SIZE, chain(step, cut), *[OK] * POOL_SIZE], reuse=True)
+    assert (set(seen.outcomes), seen.drops) == ({ProbeOutcome.OK}, drops)
+
+
+def idle_timeout(seconds: float) -> Step:
+    return lambda connection: select.select([connection], [], [], seconds)[0] or cut(connection)
+
+
+def test_a_short_idle_timeout_does_not_leave_the_pool_without_kept_connections(play: Play) -> None:
+    seen = play([chain(OK, idle_timeout(2.5 * inside.INTERVAL_S))] * 14, reuse=True)
+    assert len(set(seen.connections[-5:])) == 1
+    assert (set(seen.outcomes), seen.drops) == ({ProbeOutcome.OK}, [])
+
+
+def test_no_connection_is_reused_so_late_that_its_request_races_with_the_idle_timeout(play: Play) -> None:
+    seen = play([chain(OK, idle_timeout(1.2 * inside.INTERVAL_S))] * 10, reuse=True)
+    assert seen.connections == list(range(10))
 
 
 @pytest.mark.parametrize("sent", [b"", message()[:-2]], ids=["before the response", "in the body"])

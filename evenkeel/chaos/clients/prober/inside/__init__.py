@@ -164,6 +164,7 @@ def parse_log(text: str, key: str, requests: Sequence[Probe]) -> list[LogLine]:
 
 
 def _parse_sample(probe: str, probes: Sequence[Probe]) -> Sample:
-    index, seq, outcome, status, due, sent, ended, content = map(int, probe.split(","))
+    index, seq, outcome, status, due, sent, ended, content, *drop = map(int, probe.split(","))
     times = due / 1e6, sent / 1e6, ended / 1e6
-    return Sample.of(probes[index].name, seq, *times, ProbeOutcome(outcome), status, Content(content))
+    name = probes[index].name
+    return Sample.of(name, seq, *times, ProbeOutcome(outcome), status, Content(content), follows_drop=bool(drop))

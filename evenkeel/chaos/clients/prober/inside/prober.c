@@ -10,7 +10,8 @@
  *              "INTERVAL TIMEOUT MIN_STATUS MAX_STATUS REQUEST_SIZE EXPECTED_SIZE REUSE COOKIE_OFFSET", followed by
  *              the bytes of the request and of the expected text. The last two fields are 0 unless KIND is http.
  *              REUSE 1: connections are kept alive in a pool of 4 slots, which the probes use in turn. A connection
- *              that the peer closed or wrote to while it was idle is replaced. A request is never retried.
+ *              that the peer closed or wrote to while it was idle is replaced. A request is never retried. The pool
+ *              shrinks if the peer's idle timeout would otherwise end each connection before its second request.
  *              COOKIE_OFFSET above 0: the target is one browser session. The cookies of accepted responses are sent
  *              in a Cookie header at this offset of the request. They are forgotten after 3 consecutive responses
  *              with an unaccepted status below 500, or 30 unaccepted ones of any kind. A cookie above 4 KiB, or one
@@ -27,8 +28,9 @@
  * which stays on the node if the API server or this process fails. The first line is "evenkeel-inside/1 KEY". A line
  * follows every 100 ms, even if no probe has finished:
  *
- *     LINE_NUMBER NOW [TARGET,SEQ,OUTCOME,STATUS,DUE,SENT,FINISHED,CONTENT]...
+ *     LINE_NUMBER NOW [TARGET,SEQ,OUTCOME,STATUS,DUE,SENT,FINISHED,CONTENT[,1]]...
  *
+ * The last field says that the peer has dropped an idle connection since the previous probe; see `check_pool`.
  * Times are microseconds since the start by CLOCK_BOOTTIME, which can't be set and keeps running during a suspend.
  * Outcomes and contents are those of history/sample.py. Probes are sent when they are due, without waiting for earlier ones.
  * A probe that is more than one interval late is not sent, and is logged as SKIPPED. After status 429 a target pauses as
@@ -69,7 +71,9 @@ enum { DNS_PORT = 53, A = 1, AAAA = 28 };
 
 struct slot {
 	enum { EMPTY, IDLE, BUSY } state;
-	int fd; /* if IDLE */
+	int fd; /* this field and the next ones are set if IDLE */
+	uint32_t seq; /* of its latest probe */
+	int reused; /* it has outlasted a turn of the pool, so the peer's idle timeout is longer than that */
 };
 
 struct jar {
@@ -93,6 +97,8 @@ struct target {
 	uint32_t seq;
 	int reuse;
 	struct slot pool[POOL_SIZE];
+	uint32_t pool_size; /* the slots in use */
+	uint32_t expired_age; /* in probes, of the latest connection that was closed before any reuse */
 	size_t cookie_offset;
 	struct jar *jar; /* nullptr unless the target is a session */
 	int rejected, unaccepted; /* consecutive responses: with an unaccepted status below 500, and of any kind */
@@ -104,7 +110,9 @@ struct probe {
 	enum content content;
 	int fd, target, status, chunked, has_text;
 	int matched; /* the expected text was in the response */
-	int borrowed; /* the connection came from the pool */
+	struct slot *slot;
+	int borrowed; /* the connection came from the slot */
+	int follows_drop;
 	int persistent, spent; /* the server keeps connections alive; this one can't take another request anyway */
 	char *request; /* with the Cookie header, until it is sent; nullptr: the target's request is sent as it is */
 	size_t request_size;
@@ -155,13 +163,14 @@ static void flush_log(void)
 	}
 }
 
-static void log_probe(int target, uint32_t seq, int outcome, int status, int64_t due, int64_t sent, int content)
+static void log_probe(const struct probe *probe, int outcome)
 {
 	if (sizeof log_line - log_line_size < 128)
 		flush_log();
 	log_line_size += (size_t)snprintf(log_line + log_line_size, sizeof log_line - log_line_size,
-	    " %d,%u,%d,%d,%lld,%lld,%lld,%d", target, seq, outcome, status, (long long)due, (long long)sent,
-	    (long long)now(), content);
+	    " %d,%u,%d,%d,%lld,%lld,%lld,%d%s", probe->target, probe->seq, outcome, probe->status,
+	    (long long)probe->due, (long long)probe->sent, (long long)now(), probe->content,
+	    probe->follows_drop ? ",1" : "");
 }
 
 static size_t cookie_size(const struct jar *jar, const char *cookie)
@@ -217,23 +226,43 @@ static void update_session(const struct probe *probe, int outcome)
 	}
 }
 
-static struct slot *slot_of(const struct probe *probe)
+/*
+ * Two connections in a row that end at the same age show an idle timeout, which is longer than `age` - 1 intervals.
+ * The pool's turn becomes another interval shorter than that, so that no request races with the timeout.
+ */
+static void fit_pool(struct target *config, uint32_t age)
 {
-	return &targets[probe->target].pool[probe->seq % POOL_SIZE];
+	if (age == config->expired_age && age > 2 && age - 2 < config->pool_size)
+		config->pool_size = age - 2;
+	config->expired_age = age;
 }
 
-/* Takes the idle connection of the probe's slot. Like real pools, it discards one that is closed or has data. */
-static int borrow_connection(struct probe *probe)
+/*
+ * Discards the idle connections that are closed or have data, as real pools do. Returns whether one was dropped: it
+ * was in regular use, and the peer has not announced its end. That is no failure, but it dates the exit of a server.
+ */
+static int check_pool(struct target *config)
 {
-	struct slot *slot = slot_of(probe);
-	char byte;
-	if (slot->state != IDLE)
-		return 0;
-	if (recv(slot->fd, &byte, 1, MSG_PEEK) >= 0 || errno != EAGAIN) {
+	int is_dropped = 0;
+	for (struct slot *slot = config->pool; slot < config->pool + POOL_SIZE; slot++) {
+		char byte;
+		if (slot->state != IDLE || (recv(slot->fd, &byte, 1, MSG_PEEK) < 0 && errno == EAGAIN))
+			continue;
 		close(slot->fd);
 		slot->state = EMPTY;
-		return 0;
+		is_dropped |= slot->reused;
+		if (!slot->reused)
+			fit_pool(config, config->seq - slot->seq);
 	}
+	return is_dropped;
+}
+
+static int borrow_connection(struct probe *probe)
+{
+	struct slot *slot = probe->slot;
+	if (slot->state != IDLE)
+		return 0;
+	targets[probe->target].expired_age = 0;
 	slot->state = BUSY;
 	probe->fd = slot->fd;
 	probe->borrowed = 1;
@@ -242,11 +271,11 @@ static int borrow_connection(struct probe *probe)
 
 static void release_connection(const struct probe *probe, int complete)
 {
-	struct slot *slot = slot_of(probe);
+	struct slot *slot = probe->slot;
 	if (probe->borrowed)
 		slot->state = EMPTY;
 	if (targets[probe->target].reuse && complete && probe->persistent && !probe->spent && slot->state == EMPTY)
-		*slot = (struct slot){.state = IDLE, .fd = probe->fd};
+		*slot = (struct slot){.state = IDLE, .fd = probe->fd, .seq = probe->seq, .reused = probe->borrowed};
 	else if (probe->fd >= 0)
 		close(probe->fd);
 }
@@ -276,7 +305,7 @@ static void finish_probe(struct probe *probe, int outcome)
 	/* This process was not running when the timeout expired, so the response may or may not have been in time. */
 	if (outcome == OK && now() - probe->sent > targets[probe->target].timeout)
 		outcome = UNSEEN;
-	log_probe(probe->target, probe->seq, outcome, probe->status, probe->due, probe->sent, probe->content);
+	log_probe(probe, outcome);
 	release_connection(probe, complete);
 	free(probe->request);
 	free(probe->offer);
@@ -425,17 +454,23 @@ static void start_probe(int target, int64_t sent)
 	struct target *config = &targets[target];
 	struct sockaddr_storage destination;
 	unsigned char query[512];
-	struct probe *probe = probes;
+	struct probe next = {.state = CONNECTING, .fd = -1, .target = target, .seq = config->seq, .due = config->due,
+	    .sent = sent, .request_size = config->request_size}, *probe = probes;
+	if (sent - config->due > config->interval) {
+		log_probe(&next, SKIPPED);
+		return;
+	}
 	while (probe < probes + MAX_PROBES && probe->state != FREE)
 		probe++;
+	next.follows_drop = check_pool(config);
+	next.slot = &config->pool[config->seq % config->pool_size];
 	if (probe == probes + MAX_PROBES || sent < config->paused_until) {
-		log_probe(target, config->seq, sent < config->paused_until ? THROTTLED : SKIPPED, 0, config->due, sent, TEXT);
+		log_probe(&next, sent < config->paused_until ? THROTTLED : SKIPPED);
 		return;
 	}
 	if (probe == first_unused)
 		first_unused++;
-	*probe = (struct probe){.state = CONNECTING, .fd = -1, .target = target, .seq = config->seq,
-	    .due = config->due, .sent = sent, .request_size = config->request_size};
+	*probe = next;
 	if (borrow_connection(probe)) {
 		send_request(probe); /* at once: if the peer closes the connection after the check, the probe fails */
 		return;
@@ -838,7 +873,7 @@ int main(int argc, char **argv)
 	for (int i = 0; i < target_count; i++) {
 		char **arguments = argv + FIXED_ARGUMENTS + i * ARGUMENTS_PER_TARGET;
 		targets[i] = (struct target){.kind = arguments[0], .host = arguments[1],
-		    .expected_address = arguments[2], .port = (uint16_t)atoi(arguments[2])};
+		    .expected_address = arguments[2], .port = (uint16_t)atoi(arguments[2]), .pool_size = POOL_SIZE};
 		targets[i].due = START_DELAY_US + MIN_INTERVAL_US * i / target_count;
 		if (!requests || !read_request(requests, &targets[i])) {
 			fprintf(stderr, "prober: can't read request %d of %s\n", i + 1, argv[4]);
@@ -853,12 +888,8 @@ int main(int argc, char **argv)
 		int polled_count = 0;
 		for (int i = 0; i < target_count; i++) {
 			struct target *config = &targets[i];
-			for (; config->due <= loop_time; config->due += config->interval, config->seq++) {
-				if (loop_time - config->due > config->interval)
-					log_probe(i, config->seq, SKIPPED, 0, config->due, loop_time, TEXT);
-				else
-					start_probe(i, loop_time);
-			}
+			for (; config->due <= loop_time; config->due += config->interval, config->seq++)
+				start_probe(i, loop_time);
 			next_wakeup = config->due < next_wakeup ? config->due : next_wakeup;
 		}
 		for (struct probe *probe = probes; probe < first_unused; probe++) {
