@@ -20,6 +20,7 @@ from evenkeel.kube.clusters.kind import prerequisites, startup
 from evenkeel.kube.clusters.kind.kind import kubectl
 from evenkeel.kube.clusters.kind.startup import Cause, Obstacle
 from evenkeel.kube.objects.cluster import Node
+from evenkeel.kube.objects.observability import MONITORING
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.policy import NetworkPolicy
 from evenkeel.kube.rest import Rest, RestError, resource_path
@@ -36,6 +37,7 @@ A container without a readiness probe is Ready until it crashes, and operators c
 TIMEOUT_S = 1800.0
 API_TIMEOUT_S = 60.0
 """The seconds for which API reads may fail. Pulling and starting many images can stall etcd, which shares the disk."""
+_PLAIN_GROUPS = frozenset({"", "apps", "batch", "policy", "networking.k8s.io", MONITORING})
 _MISSING_DEFINITION = re.compile(r'no matches for kind "(\w+)" in version "([\w./-]+)"')
 _NO_ERROR = re.compile(r"Warning:|ensure CRDs|[WI]\d{4} |\s*$")
 
@@ -45,12 +47,14 @@ class Installer:
     """Installs an environment into `cluster`, whose nodes already have the `local_images`.
 
     `announce` is called with each obstacle as soon as it is certain, so that the user need not wait for the end.
+    `addons` has the references of the cluster's own workloads that are still starting, and are not waited for.
     """
 
     installation: Installation
     cluster: Cluster
     local_images: Collection[str]
     announce: Callable[[Obstacle], None]
+    addons: Collection[str] = ()
 
     def __post_init__(self) -> None:
         self._rest = Rest.for_cluster(self.cluster)
@@ -162,7 +166,8 @@ class Installer:
 
     def _observations(self) -> Iterator[float]:
         for _ in attempts(TIMEOUT_S, POLL_S):
-            self._watch.update(self._read().pending(), now := time.monotonic())
+            pending = {name: state for name, state in self._read().pending().items() if name not in self.addons}
+            self._watch.update(pending, now := time.monotonic())
             if awaited := sorted(self._watch.pending.keys() - self._watch.certain.keys()):
                 progress.report(f"waiting for {join_truncated(awaited, 2)}")
             yield now
@@ -172,6 +177,22 @@ class Installer:
             with suppress(RestError):
                 return startup.read(self._rest)
         return startup.read(self._rest)
+
+
+def may_need_addons(installation: Installation) -> bool:
+    """Return whether the environment must wait for metrics-server, instead of starting beside it.
+
+    Autoscalers and programs with a role may read its API, a webhook may reject its objects, and a chart may render
+    other objects without it. The prerequisites cordon nodes.
+    """
+    if installation.prerequisites or any(
+        document.group not in _PLAIN_GROUPS or document.namespace == "kube-system"
+        for document in installation.documents
+    ):
+        return True
+    repository = installation.declaration.repository
+    charts = (subcharts.assemble(repository, step.release.chart) for step in installation.steps if step.release)
+    return any(b"metrics.k8s.io" in content for chart in charts for content in chart.files.values())
 
 
 def admit_clients(rest: Rest, scrapers: Collection[str]) -> list[str]:

@@ -28,7 +28,7 @@ from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOT
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.context.settings import Settings, option_names
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.installer import Installer, admit_clients
+from evenkeel.chaos.installer import Installer, admit_clients, may_need_addons
 from evenkeel.chaos.prove.plan import estimation
 from evenkeel.chaos.prove.plan.scope import Scope
 from evenkeel.chaos.prove.run.plan_run import ENDING_ERRORS, PlanRun
@@ -55,6 +55,7 @@ from evenkeel.kube.clusters.kind.startup import Obstacle
 from evenkeel.kube.clusters.provider import ProviderUnavailableError
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.rest import Rest
+from evenkeel.kube.snapshot.views.workloads import all_workloads
 from evenkeel.report import origin, runs, weaknesses, wording
 from evenkeel.report.environments import rows_of
 from evenkeel.report.writer import RunWriter
@@ -159,7 +160,8 @@ class _EnvironmentRun:
     _outcomes: list[tuple[int, str]] = field(default_factory=list)
     _obstacles: Sequence[Obstacle] = ()
     _notes: list[str] = field(default_factory=list)
-    _autoscalers: Sequence[Document] = ()
+    _autoscalers: Sequence[Document] = ()  # those of the manifests
+    _has_autoscaler: bool = False  # on the cluster
 
     def execute(self, audit: model.Run) -> int:
         """Create the cluster, install and test the environment, write the report, and return the exit code."""
@@ -177,11 +179,9 @@ class _EnvironmentRun:
             with (
                 interrupt.graceful_shutdown(),
                 progress.reporting_to(partial(_say, hanging=6)),
-                kind.new_cluster(
-                    self.request.keep, progress.report, self.request.size, self.writer.directory
-                ) as cluster,
+                kind.new_cluster(self.request.keep, progress.report, self.request.size, self.writer.directory) as new,
             ):
-                self._install(cluster)
+                self._install(new)
                 self._test()
         except KeyboardInterrupt:
             self._outcomes.append((EXIT_INTERRUPTED, prove_runner.INTERRUPTED))
@@ -190,20 +190,26 @@ class _EnvironmentRun:
             self._outcomes.append((EXIT_NOTHING_EVALUATED, run.problems[-1]))
         return self._conclude([row.name for row in rows_of(audit) if not (row.shared or row.gap)])
 
-    def _install(self, cluster: kind.KindCluster) -> None:
-        """Load the local images, install the environment, and let Prometheus scrape it.
+    def _install(self, new: kind.NewCluster) -> None:
+        """Load the local images, install the environment while the add-ons start, and let Prometheus scrape it.
 
         What can't start is kept in `_obstacles`. It prevents a pass, but does not end the run.
         """
+        cluster = new.cluster
         rest = Rest.for_cluster(cluster)
         nodes_by_image = self.installation.nodes_by_image(rest.items("/api/v1/nodes", Node))
         local = kind.load_local_images(cluster, nodes_by_image, progress.report)
         self._notes += [f"Images from this machine: {join_truncated(local)}."] if local else []
         if jobs := [document.name for document in self.installation.documents if document.kind == "CronJob"]:
             self._notes.append(f"CronJobs are not tested, nor whether they can start: {join_truncated(jobs)}.")
-        installer = Installer(self.installation, cluster, local, lambda obstacle: _say(f"Can't start: {obstacle}"))
         monitors.define_kinds(cluster, self.installation.documents)
-        self._obstacles = installer.install()
+        new.await_dns()
+        if may_need_addons(self.installation):
+            new.await_addons()
+        self._obstacles = Installer(
+            self.installation, cluster, local, lambda obstacle: _say(f"Can't start: {obstacle}"), new.starting
+        ).install()
+        new.await_addons()
         if policies := admit_clients(rest, kind.prometheus_addresses(cluster)):
             self._note(
                 f"Only the audit shows whether NetworkPolicy {join_truncated(policies)} admits your users: "
@@ -238,7 +244,8 @@ class _EnvironmentRun:
         if values["app"] == options.REFERENCE_APP:
             values["app"] = running[0]
         if not self.request.only_suites:
-            self._drive_autoscalers(values)
+            if self._has_autoscaler:
+                self._drive_autoscalers(values)
             with autoscalers.paused(Rest.for_cluster(settings.open_cluster())) as paused:
                 if paused:
                     self._note(f"These autoscalers are paused during the faults: {join_truncated(paused)}.")
@@ -256,6 +263,7 @@ class _EnvironmentRun:
             run.cluster = replace(facts, environment=self.name, declared=True)
             run.profile = msgspec.convert(profile_header(settings.load_profile()), model.Profile)
             run.matrix = replace(estimates.matrix, evaluated=False)
+            self._has_autoscaler = any(workload.autoscaler for workload in all_workloads(estimates.snapshot))
             apps = (
                 service.app for service in estimates.application.services.values() if not service.unsupported_reason
             )

@@ -6,7 +6,7 @@ import os
 import subprocess
 import sys
 from pathlib import Path
-from unittest.mock import Mock
+from unittest.mock import MagicMock, Mock
 
 import msgspec
 import pytest
@@ -20,6 +20,7 @@ from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.verdict import decide
 from evenkeel.chaos import installer
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.cli import environment_run
 from evenkeel.cli.environment_results import complete, session_code
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.kind import prometheus, startup
@@ -87,6 +88,49 @@ def test_the_installer_keeps_waiting_after_a_failed_read(tmp_path: Path, monkeyp
         monkeypatch.setattr(installer, name, value)
     monkeypatch.setattr(startup, "read", Mock(side_effect=[RestError("etcd has no leader"), startup.State()]))
     assert installer.Installer(plan(tmp_path, "{files: a.yaml}", {"a.yaml": WEB}), Mock(), (), Mock()).install() == []
+
+
+@pytest.mark.parametrize("addons", [(), ("Deployment kube-system/metrics-server",)])
+def test_the_installer_does_not_wait_for_an_add_on_that_starts_beside_the_application(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, addons: tuple[str, ...]
+) -> None:
+    for name, value in {"Rest": Mock(), "kubectl": lambda *_, **__: Mock(returncode=0), "TIMEOUT_S": -1}.items():
+        monkeypatch.setattr(installer, name, value)
+    pending = {"Deployment kube-system/metrics-server": startup.Pending()}
+    monkeypatch.setattr(startup, "read", lambda _: Mock(pending=lambda: pending))
+    planned = plan(tmp_path, "{files: a.yaml}", {"a.yaml": WEB})
+    assert bool(installer.Installer(planned, Mock(), (), Mock(), addons).install()) != bool(addons)
+
+
+@pytest.mark.integration
+@pytest.mark.usefixtures("renderers")
+@pytest.mark.parametrize(
+    ("template", "waits"),
+    [
+        (SECRET, False),
+        ("{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: {name: a}}", True),
+        ('{{ if .Capabilities.APIVersions.Has "metrics.k8s.io/v1beta1" }}# an autoscaler{{ end }}', True),
+    ],
+)
+def test_only_an_environment_that_cannot_notice_it_starts_beside_metrics_server(
+    tmp_path: Path, template: str, waits: bool
+) -> None:
+    planned = plan(tmp_path, "{chart: shop, set: {web.count: 2}}", SHOP | {"shop/templates/other.yaml": template})
+    assert installer.may_need_addons(planned) == waits
+
+
+@pytest.mark.parametrize("waits", [True, False])
+def test_the_application_starts_after_dns_and_the_add_ons_before_any_test(
+    monkeypatch: pytest.MonkeyPatch, waits: bool
+) -> None:
+    new = Mock(**{"install.return_value": []})
+    for name in ("Rest", "kind", "monitors", "admit_clients"):
+        monkeypatch.setattr(environment_run, name, MagicMock())
+    monkeypatch.setattr(environment_run, "Installer", lambda *_: new)
+    monkeypatch.setattr(environment_run, "may_need_addons", lambda _: waits)
+    environment_run._EnvironmentRun(Mock(), Mock(), "staging", MagicMock(), Mock())._install(new)
+    expected = ["await_dns", *["await_addons"] * waits, "install", "await_addons"]
+    assert [name for name, *_ in new.method_calls] == expected
 
 
 def test_sources_for_kind_replace_the_others_and_prerequisites_are_not_tested(tmp_path: Path) -> None:

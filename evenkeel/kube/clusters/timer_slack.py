@@ -5,6 +5,7 @@ Source: prctl(2), PR_SET_TIMERSLACK; systemd-system.conf(5).
 
 from __future__ import annotations
 
+from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.kube.clusters.cluster import Cluster
 
 # How late the kernel may end a sleep, to serve several with one interrupt (default 50 µs).
@@ -21,5 +22,5 @@ echo TimerSlackNSec={TIMER_SLACK_NS} >> /etc/systemd/system.conf
 
 def extend(cluster: Cluster) -> None:
     """Set the slack on all nodes of a disposable cluster, where its container engine permits. Raises `ClusterError`."""
-    for node in cluster.nodes():
-        cluster.exec(node.name, ["sh", "-c", _SCRIPT], TIMEOUT_S)
+    names = [node.name for node in cluster.nodes()]
+    run_concurrently(lambda name: cluster.exec(name, ["sh", "-c", _SCRIPT], TIMEOUT_S), names)

@@ -9,6 +9,7 @@ import shutil
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
+from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 from tempfile import NamedTemporaryFile, TemporaryDirectory, mkdtemp
@@ -31,11 +32,13 @@ from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.kube.clusters.nodes import engine, program
 from evenkeel.kube.clusters.provider import ProgressCallback, ProviderUnavailableError
 from evenkeel.kube.kubeconfig import contexts, default_file
+from evenkeel.kube.metrics_api import METRICS_API_SERVICE
 
 CONTEXT_PREFIX = "kind-"  # of every context that kind writes
 CLUSTER_NAME = "evenkeel"  # the name of the disposable cluster that Evenkeel creates
 CONTEXT = f"{CONTEXT_PREFIX}{CLUSTER_NAME}"
 READY_TIMEOUT_S = 300.0
+METRICS_API_TIMEOUT_S = 30.0
 LOGS_TIMEOUT_S = 120.0
 LOGS_FOLDER = "kind-logs"
 COMMAND_TIMEOUT_S = 3600.0  # includes pulling images over a slow network
@@ -67,6 +70,37 @@ class KindCluster(KubeconfigCluster):
         """Return the URL of a container's port. Only the containers of the cluster that Evenkeel creates are known."""
         engines = engine.installed() if self.disposable else []
         return next(filter(None, (candidate.published_url(container, port) for candidate in engines)), None)
+
+
+@dataclass
+class NewCluster:
+    """A cluster whose nodes are Ready, and whose add-ons are still starting. Its methods raise `ClusterError`."""
+
+    cluster: KindCluster
+    _addon_names: Sequence[str]
+    _prometheus: prometheus.Server
+    _progress: ProgressCallback
+    _run_directory: Path | None
+
+    @property
+    def starting(self) -> set[str]:
+        """The references of the Deployments for which `await_addons` has yet to wait."""
+        return {f"Deployment {'/'.join(DEPLOYMENTS[name])}" for name in self._addon_names}
+
+    def await_dns(self) -> None:
+        """Call this before an application starts, which may not survive a failed lookup."""
+        self._progress("waiting for CoreDNS")
+        with _keeping_logs(self._run_directory):
+            _wait_for_rollout(self.cluster, "kube-system", "coredns")
+
+    def await_addons(self) -> None:
+        """Wait for the other add-ons, and check that Prometheus runs. A second call does nothing."""
+        if self._addon_names:
+            self._progress("waiting for the add-ons")
+            with _keeping_logs(self._run_directory):
+                _finish_addons(self.cluster, self._addon_names)
+                self._prometheus.require_running()
+            self._addon_names = ()
 
 
 def find(kubeconfig: Path | None, context: str | None) -> KindCluster:
@@ -110,14 +144,14 @@ def provision(timings: str, keep: bool, progress: ProgressCallback) -> Iterator[
         progress(f"using a kind cluster that is there ({', '.join(existing)})")
         yield "default"
         return
-    with _created(keep, progress, tuple(DEPLOYMENTS), Size(), None):
+    with _created(keep, progress, tuple(DEPLOYMENTS), Size(), None) as new:
+        new.await_dns()
+        new.await_addons()
         yield "default"
 
 
 @contextmanager
-def new_cluster(
-    keep: bool, progress: ProgressCallback, size: Size, run_directory: Path | None
-) -> Iterator[KindCluster]:
+def new_cluster(keep: bool, progress: ProgressCallback, size: Size, run_directory: Path | None) -> Iterator[NewCluster]:
     """Create a cluster without an application, and delete it afterwards. An existing one is never used.
 
     Meanwhile, $KUBECONFIG names a file with only this cluster, so that no test or program reaches another by accident.
@@ -130,9 +164,9 @@ def new_cluster(
     with TemporaryDirectory(prefix="evenkeel-kind-") as directory:
         os.environ["KUBECONFIG"] = f"{directory}/kubeconfig"
         try:
-            with _created(keep, progress, ["metrics-server"], size, run_directory) as cluster:
+            with _created(keep, progress, ["metrics-server"], size, run_directory) as new:
                 try:
-                    yield cluster
+                    yield new
                 finally:
                     if keep:
                         progress(f"to use the cluster, run `kind export kubeconfig --name {CLUSTER_NAME}`")
@@ -186,18 +220,18 @@ def load_local_images(
 @contextmanager
 def _created(
     keep: bool, progress: ProgressCallback, addon_names: Sequence[str], size: Size, run_directory: Path | None
-) -> Iterator[KindCluster]:
+) -> Iterator[NewCluster]:
     """Create the cluster, and delete it afterwards unless `keep` is set, also if the creation fails halfway."""
     with _as_only_creator():
         require_creatable()
         try:
             with _keeping_logs(run_directory) as output:
-                cluster = _create_cluster(progress, addon_names, size, output)
+                cluster, server = _create_cluster(progress, addon_names, size, output)
         except BaseException:
             _leave_cluster(keep, progress)
             raise
     try:
-        yield cluster
+        yield NewCluster(cluster, addon_names, server, progress, run_directory)
     finally:
         _leave_cluster(keep, progress)
 
@@ -252,19 +286,23 @@ def _kind_contexts() -> list[str]:
         return []
 
 
-def _create_cluster(progress: ProgressCallback, addon_names: Sequence[str], size: Size, output: Path) -> KindCluster:
-    """Create the nodes, with the add-ons and Prometheus."""
+def _create_cluster(
+    progress: ProgressCallback, addon_names: Sequence[str], size: Size, output: Path
+) -> tuple[KindCluster, prometheus.Server]:
+    """Create the nodes, and start the add-ons and Prometheus without waiting for them."""
     progress(f"creating a kind cluster of {size}")
-    _create_nodes(size, output)
-    cluster = find(None, CONTEXT)
-    timer_slack.extend(cluster)
-    progress("starting Prometheus and the add-ons")
-    server = prometheus_server(cluster)
-    server.start(CLUSTER_NAME)
-    install(cluster, addon_names)
-    _spread_dns(cluster)
-    server.require_running()
-    return cluster
+    with prometheus.pulling(engine.installed()[0]):
+        _create_nodes(size, output)
+        cluster = find(None, CONTEXT)
+        timer_slack.extend(cluster)
+        progress("starting Prometheus and the add-ons")
+        _start_addons(cluster, addon_names)
+        # kind waits only for the control plane. Pods would crowd on the workers that are Ready first.
+        _kubectl(cluster, "wait", "--for=condition=Ready", "nodes", "--all", f"--timeout={READY_TIMEOUT_S:.0f}s")
+        _spread_dns(cluster)
+        server = prometheus_server(cluster)
+        server.start(CLUSTER_NAME)
+    return cluster, server
 
 
 def _create_nodes(size: Size, output: Path) -> None:
@@ -304,9 +342,23 @@ def install(cluster: Cluster, names: Sequence[str] = tuple(DEPLOYMENTS)) -> None
     Raises:
         ClusterError: kubectl fails or times out.
     """
-    _kubectl(cluster, "apply", "-f", "-", stdin=sample_manifests(names))
+    _start_addons(cluster, names)
+    _finish_addons(cluster, names)
+
+
+def _start_addons(cluster: Cluster, names: Sequence[str]) -> None:
+    """Apply all but the APIService: without a Ready pod, that would make Helm's and kubectl's discovery fail."""
+    documents = (item for item in yaml.safe_load_all(sample_manifests(names)) if item["kind"] != "APIService")
+    _kubectl(cluster, "apply", "-f", "-", stdin=yaml.safe_dump_all(documents))
+
+
+def _finish_addons(cluster: Cluster, names: Sequence[str]) -> None:
     for name in names:
         _wait_for_rollout(cluster, *DEPLOYMENTS[name])
+    _kubectl(cluster, "apply", "-f", "-", stdin=sample_manifests(names))
+    # Most runs work without this API, and a test that needs it says so.
+    timeout = f"--timeout={METRICS_API_TIMEOUT_S:.0f}s"
+    kubectl(cluster, "wait", "--for=condition=Available", f"apiservice/{METRICS_API_SERVICE}", timeout)
 
 
 def _engine_of(cluster: Cluster) -> engine.Engine:
@@ -333,7 +385,6 @@ def _spread_dns(cluster: Cluster) -> None:
     """Reschedule CoreDNS: kind starts both pods on the first control-plane node, before any other node exists."""
     _kubectl(cluster, "apply", "-f", "-", stdin=addons.manifest(names=("coredns",)))
     _kubectl(cluster, "-n", "kube-system", "rollout", "restart", "deployment/coredns")
-    _wait_for_rollout(cluster, "kube-system", "coredns")
 
 
 def _wait_for_rollout(cluster: Cluster, namespace: str, deployment: str) -> None:

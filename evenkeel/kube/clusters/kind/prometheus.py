@@ -7,7 +7,9 @@ It is a container beside the nodes, so it keeps scraping when they lose power. I
 from __future__ import annotations
 
 import shlex
-from collections.abc import Mapping, Sequence
+import subprocess  # noqa: TID251 - the pull runs beside kind
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -35,6 +37,20 @@ _ETCD_METRICS_PORT = 2381  # opened in cluster.yaml
 def container_name(cluster_name: str) -> str:
     """Return the name of the container that monitors the kind cluster of this name."""
     return f"{cluster_name}-prometheus"
+
+
+@contextmanager
+def pulling(engine: Engine) -> Iterator[None]:
+    """Pull the image during a `with` statement if the engine lacks it. `Server.start` reports what goes wrong."""
+    if engine.image(PROMETHEUS_IMAGE):
+        yield
+        return
+    null = subprocess.DEVNULL
+    with subprocess.Popen([engine.program, "pull", PROMETHEUS_IMAGE], stdin=null, stdout=null, stderr=null) as pull:
+        try:
+            yield
+        finally:
+            pull.kill()
 
 
 def configuration(nodes: Sequence[ProviderNode], token: str) -> dict[str, Any]:
