@@ -28,6 +28,17 @@ PARTS = (
 """The modules of the pytest plugins that `--evenkeel` loads."""
 
 
+def pytest_plugin_registered(manager: pytest.PytestPluginManager) -> None:
+    """Keep pytest from rewriting the assertions of the whole engine, as it does for the package of any plugin.
+
+    That takes seconds in a new environment, and in each run if the result can't be cached. pytest has no public way to
+    opt out. The plugins' own modules stay marked, because pytest warns if it finds one that it has not rewritten.
+    """
+    marked: set[str] = getattr(getattr(manager, "rewrite_hook", None), "_must_rewrite", set())
+    marked.update(PARTS)
+    marked -= {"evenkeel", "evenkeel.testing"}
+
+
 def pytest_addoption(parser: pytest.Parser) -> None:
     """Add the option `--evenkeel`."""
     parser.getgroup("evenkeel", "conformance and chaos tests for highly available Kubernetes").addoption(

@@ -22,13 +22,13 @@ from evenkeel.chaos.experiment.steps import selection
 from evenkeel.chaos.faults.cluster.zone_outage import ZoneOutage
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.faults.files.activities import is_namespace_name
 from evenkeel.chaos.faults.victim import NoVictimError
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.kubeconfig import default_namespace
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest
 from evenkeel.testing.pod_selector import PodSelector
+lazy from evenkeel.chaos.faults.files.activities import is_namespace_name
 
 
 def arguments(

@@ -18,9 +18,7 @@ from evenkeel.audit.expect import Expect
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.pytest_options import is_set, usable_flag
 from evenkeel.base.result.model import Experiment, Verdict
-from evenkeel.chaos.checks import evaluation
 from evenkeel.chaos.clients.addresses import relay
-from evenkeel.chaos.clients.functions import journeys
 from evenkeel.chaos.clients.functions.caller import name_of
 from evenkeel.chaos.clients.functions.read_back import ReadBack
 from evenkeel.chaos.clients.functions.schedule import Schedule
@@ -32,12 +30,9 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
-from evenkeel.chaos.faults.changes.patch import Patch
 from evenkeel.chaos.faults.experiment import Experiment as Definition
 from evenkeel.chaos.faults.fault import Fault, experiment_of
-from evenkeel.chaos.faults.pods.process_signal import ProcessChoice, ProcessSignal
 from evenkeel.chaos.history.fault_times import FaultTimes
-from evenkeel.chaos.load.scenario import PROBES_VARIANT
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.result_text import result_text
 from evenkeel.chaos.safety import interrupt
@@ -48,7 +43,7 @@ from evenkeel.kube.kubeconfig import contexts
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest
 from evenkeel.prometheus.client import InstantSample
-from evenkeel.testing import aiming, changes, controls, load_outcome
+from evenkeel.testing import aiming
 from evenkeel.testing.block_record import BlockRecord
 from evenkeel.testing.clients import (
     Client,
@@ -60,13 +55,19 @@ from evenkeel.testing.clients import (
     running,
 )
 from evenkeel.testing.fault_block import FaultBlock, entered
-from evenkeel.testing.load_outcome import LoadOutcome
 from evenkeel.testing.metrics import Metrics
 from evenkeel.testing.outcome import Outcome
 from evenkeel.testing.pod_selector import PodSelector
 from evenkeel.testing.probe_client import ProbeClient
 from evenkeel.testing.running_test import Request
 from evenkeel.testing.with_check import WithCheck
+lazy from evenkeel.chaos.checks import evaluation
+lazy from evenkeel.chaos.clients.functions import journeys
+lazy from evenkeel.chaos.faults.changes.patch import Patch
+lazy from evenkeel.chaos.faults.pods.process_signal import ProcessChoice, ProcessSignal
+lazy from evenkeel.chaos.load.scenario import PROBES_VARIANT
+lazy from evenkeel.testing import changes, controls, load_outcome
+lazy from evenkeel.testing.load_outcome import LoadOutcome
 
 _HEADLINES = {
     Verdict.FAIL: "did not survive",

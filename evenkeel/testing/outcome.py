@@ -13,9 +13,9 @@ import pytest
 from evenkeel.audit.expect import Expect
 from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.model import RECOVERY_CHECK, Experiment, RequestResult, Verdict
-from evenkeel.chaos.checks.evaluation import check_subject, outage_subject
 from evenkeel.chaos.result import explain
 from evenkeel.testing.figure import Figure, Named, Reading, is_accepted, not_measured
+lazy from evenkeel.chaos.checks.evaluation import check_subject, outage_subject
 
 
 @dataclass(frozen=True)

@@ -13,17 +13,14 @@ from evenkeel.base.crash import raise_if_crash, reporting_crashes
 from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.probes import startup
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment.audits import Audits, for_cluster
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.measuring import probe_plan
 from evenkeel.chaos.experiment.run import run as run_one
 from evenkeel.chaos.experiment.steps import admission, consent, injection, preparation, selection
 from evenkeel.chaos.faults import catalogue
-from evenkeel.chaos.faults.changes.observed import ObservedChange
 from evenkeel.chaos.faults.disruption import FaultDisruption
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.faults.files import custom
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.safety import lease, run_namespace, safety_session
@@ -31,6 +28,9 @@ from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError
+lazy from evenkeel.chaos.experiment.audits import Audits, for_cluster
+lazy from evenkeel.chaos.faults.changes.observed import ObservedChange
+lazy from evenkeel.chaos.faults.files import custom
 
 logger = logging.getLogger("evenkeel.experiments")
 

@@ -19,8 +19,8 @@ from evenkeel.kube.quantities import quantity
 from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches_map
 from evenkeel.kube.unstructured import mappings, quantities, texts
-from evenkeel.model.scheduling.pods import PodInfo
-from evenkeel.model.simulation.quotas import Quota
+lazy from evenkeel.model.scheduling.pods import PodInfo
+lazy from evenkeel.model.simulation.quotas import Quota
 
 Manifest = dict[str, Any]
 

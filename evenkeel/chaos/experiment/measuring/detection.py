@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from evenkeel.chaos.checks import audit_detection
-from evenkeel.chaos.experiment import live_controls
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.live_controls import ControlBaseline
 from evenkeel.chaos.faults.fault_checks import Stage, audited_controls
+lazy from evenkeel.chaos.experiment import live_controls
+lazy from evenkeel.chaos.experiment.live_controls import ControlBaseline
 
 
 def read_baselines(run: ExperimentRun) -> dict[str, ControlBaseline]:

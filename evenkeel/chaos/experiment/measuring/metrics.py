@@ -8,7 +8,6 @@ from contextlib import contextmanager
 
 from msgspec.structs import replace
 
-from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, metric_name, parse_expression
 from evenkeel.base import progress
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.crash import reporting_crashes
@@ -33,7 +32,8 @@ from evenkeel.prometheus import ready_pods
 from evenkeel.prometheus.client import Prometheus, PrometheusError
 from evenkeel.prometheus.own_series import ClusterFacts, OwnSeries, identify
 from evenkeel.prometheus.series import ClockOffset, Series, most_frequently_scraped, scrape_interval
-from evenkeel.prometheus.syntax import VectorSelector
+lazy from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, metric_name, parse_expression
+lazy from evenkeel.prometheus.syntax import VectorSelector
 
 logger = logging.getLogger("evenkeel.experiments")
 
