@@ -19,6 +19,7 @@ from urllib.parse import parse_qs, urlsplit
 import pytest
 
 from evenkeel.base.timing import clock
+from evenkeel.chaos.clients.probes.placements import RUN_ID_LABEL
 from tests.clocks import handling_request, later
 
 LEASES = "/apis/coordination.k8s.io/v1/namespaces"
@@ -250,6 +251,10 @@ class FakeApi:
                 return 200, self.objects[path]
             case _ if query.get("fieldSelector", [""])[0].startswith("metadata.name="):
                 return self._delete(f"{path}/{query['fieldSelector'][0].partition('=')[2]}", collection=False)
+            case _ if path == WRITES and RUN_ID_LABEL in query.get("labelSelector", [""])[0]:
+                for files in [name for name in self.objects if name.startswith(f"{path}/client-")]:
+                    del self.objects[files]  # those of probe pods, and not the prober's writes
+                return 200, {}
             case _:
                 return self._delete(path, collection)
 

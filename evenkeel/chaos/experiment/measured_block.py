@@ -19,11 +19,11 @@ from msgspec.structs import replace
 from evenkeel.base import progress
 from evenkeel.base.crash import reporting_crashes
 from evenkeel.base.timing import clock
+from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.context.aim import NamedNode, NamedZone
 from evenkeel.chaos.experiment.block import Block, StepError
 from evenkeel.chaos.experiment.conclusion import probe_history
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.live_controls import ControlBaseline
 from evenkeel.chaos.experiment.measuring import (
     detection,
     edge_faults,
@@ -44,8 +44,10 @@ from evenkeel.chaos.history.leases import Leadership
 from evenkeel.chaos.history.poll_history import NEVER
 from evenkeel.chaos.history.writes import ApiWrites
 from evenkeel.chaos.safety.preflight import RefusedError
+lazy from evenkeel.chaos.experiment.live_controls import ControlBaseline
 
 LONG_INJECTION_S = 10.0  # the CPU usage of a shorter injection is not read: a short burst is no overload
+LAST_PROBES_S = 2.0  # the longest wait for a request after the rollback, without which writes can't be judged
 
 
 class MeasuredBlock:
@@ -69,11 +71,14 @@ class MeasuredBlock:
         return self._clients
 
     @contextmanager
-    def clients_running(self) -> Iterator[None]:
-        """Run the clients during a `with` statement, unless the block would be refused. The block must be guarded."""
+    def clients_running(self, *, meanwhile: Callable[[], None] = lambda: None) -> Iterator[None]:
+        """Run the clients during a `with` statement, unless the block would be refused. The block must be guarded.
+
+        `meanwhile` is called once, while the probes measure their baseline.
+        """
         block, run = self.block, self.run
         try:
-            self._start_clients()
+            self._start_clients(meanwhile)
             block.conditions += stop_conditions.on_outage(run, partial(probe_status.outage_over, self.clients))
             try:
                 yield
@@ -87,7 +92,7 @@ class MeasuredBlock:
                 if self._clients is not None:
                     block.attempt(self._clients.stop)
 
-    def _start_clients(self) -> None:
+    def _start_clients(self, meanwhile: Callable[[], None]) -> None:
         block, run = self.block, self.run
         try:
             block.check()
@@ -103,7 +108,7 @@ class MeasuredBlock:
                 if by_type(run.fault.checks, SingleLeader):
                     self._etcd_leadership = etcd.leadership_or_none(run.context), None
                 self._clients = Clients(run, plan)
-                self._clients.start()
+                self._clients.start(meanwhile)
         except StepError as error:
             self._is_unmeasured = isinstance(error.__cause__, services.UnmeasuredError)
             raise
@@ -167,7 +172,7 @@ class MeasuredBlock:
             if self._edges is not None:
                 edge_faults.await_reconnections(run, self._edges)
             if run.times.healthy < NEVER:
-                clock.sleep(run.experiment.cooldown_s)
+                self._cool_down()
                 if problems := run.context.health_problems():
                     run.problems.append(f"became unhealthy again after the recovery: {'; '.join(problems)}")
             end = clock.now()
@@ -176,6 +181,20 @@ class MeasuredBlock:
             run.objectives = own_traffic.read_objectives(clients.objectives, run.times.injected, end)
             if run.times.effects_ended < NEVER:
                 run.times.effects_ended = clock.now()
+
+    def _cool_down(self) -> None:
+        """Keep probing after the recovery. The time since it counts if it is known to have been calm."""
+        run, clients = self.run, self.clients
+        cooldown_s = run.experiment.cooldown_s
+
+        def has_been_calm() -> bool:
+            return clock.now() >= max(recovery.replaced_since(run), probe_status.last_failure(clients)) + cooldown_s
+
+        if clients.traffic is None and clients.writer is None and recovery.replaced_since(run) < NEVER:
+            wait_until(has_been_calm, cooldown_s)
+        else:
+            clock.sleep(cooldown_s)
+        wait_until(lambda: probe_status.all_succeeded_since(clients, run.times.rollback_finished), LAST_PROBES_S)
 
     def _finish(self) -> None:
         """Read the last evidence. A block that ended early has waited only for the cluster."""

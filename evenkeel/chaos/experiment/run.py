@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import logging
-from functools import partial
+from collections.abc import Callable
+from functools import cache, partial
 
 from msgspec.structs import replace
 
@@ -12,7 +13,6 @@ from evenkeel.base.profile import ProfileError
 from evenkeel.chaos.checks.starvation import SHARED_MACHINE_CHECK
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.experiment.audits import Audits
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.conclusion import collection, grafana
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -29,6 +29,7 @@ from evenkeel.chaos.history.sample import ERRORS, ProbeOutcome
 from evenkeel.chaos.result import PASS, UNKNOWN, Check, Result
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.snapshot.snapshot import Unreadable
+lazy from evenkeel.chaos.experiment.audits import Audits
 
 logger = logging.getLogger("evenkeel.experiments")
 
@@ -49,16 +50,16 @@ def run(
     Raises:
         InternalError: Evenkeel crashed. The fault was rolled back.
     """
-    if audits is not None:
-        audits.before()
-    conclusion, repeatable, hit = _attempt(experiment, settings, fault)
+    # The second attempt audits only if the first did not get that far, because it may have left damage.
+    audit = cache(audits.before) if audits is not None else lambda: None
+    conclusion, repeatable, hit = _attempt(experiment, settings, fault, audit)
     first = conclusion.result()
     outside_changes = conclusion.record.interference
     disturbance = first.interference or conclusion.record.starvation or _stall(conclusion.record)
     tries_again = may_repeat and repeatable and bool(disturbance) and first.verdict == UNKNOWN
     if tries_again:
         progress.report(f"{disturbance}; trying once more")
-        second = _attempt(experiment, settings, fault)[0]
+        second = _attempt(experiment, settings, fault, audit)[0]
         conclusion = _choose_attempt(conclusion, second)
         outside_changes = outside_changes + second.record.interference
     if audits is not None and conclusion.record.injected:
@@ -99,10 +100,10 @@ def _choose_attempt(first: Conclusion, second: Conclusion) -> Conclusion:
     return second.with_note(Check(name="first-attempt", verdict=UNKNOWN, message=initial.reason, affects_verdict=False))
 
 
-def _measure(run: ExperimentRun) -> History:
+def _measure(run: ExperimentRun, audit: Callable[[], None]) -> History:
     block = Block(run)
     measured = MeasuredBlock(block)
-    with block.guarded(), measured.clients_running(), block.opened():
+    with block.guarded(), measured.clients_running(meanwhile=audit), block.opened():
         block.conditions += unaccepted_outage.conditions(run, partial(probe_status.limited_calls, measured.clients))
         measured.prepare()
         measured.start()
@@ -115,8 +116,10 @@ def _measure(run: ExperimentRun) -> History:
     return replace(history, metrics=run.metrics)
 
 
-def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[Conclusion, bool, set[str] | None]:
-    """Run the experiment once.
+def _attempt(
+    experiment: Experiment, settings: Settings, fault: Fault, audit: Callable[[], None]
+) -> tuple[Conclusion, bool, set[str] | None]:
+    """Run the experiment once, and `audit` during its baseline.
 
     Return its conclusion, whether it is safe to repeat, and what the fault hit, for the audits. The last value has
     application names and pod UIDs, and is None if the fault is not limited to pods.
@@ -140,7 +143,7 @@ def _attempt(experiment: Experiment, settings: Settings, fault: Fault) -> tuple[
             False,
             None,
         )
-    history = _measure(experiment_run)
+    history = _measure(experiment_run, audit)
     if history.record.injected:
         history = history_file.keep(history, settings.run_directory, experiment_run.id)
     conclusion = collection.conclude(history)

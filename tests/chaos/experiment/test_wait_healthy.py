@@ -37,11 +37,11 @@ class FakeRun:
     def __init__(self, late: tuple[float, float], failed: dict[str, float]) -> None:
         self.late = late
         self.failed = failed
-        self.context = SimpleNamespace(health_problems=self._health_problems, terminating_pods=list)
+        self.context = SimpleNamespace(health_problems=self._health_problems, terminating_pods=list, only_pods=False)
         self.prober: Any = SimpleNamespace(recording=self._recording, ended_early="")
         self.experiment = Experiment(fault="F-01", variant="kill", healthy_within_s=60.0)
         self.times = FaultTimes()
-        self.is_ending_early = False
+        self.is_ending_early = self.recovered = False
         self.tests_control_plane = False
         self.fault = fault("F-01")
         self.victim = NO_VICTIM

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from http import HTTPStatus
 from typing import NamedTuple
 
@@ -14,6 +14,7 @@ from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts, wait_until
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients.client import running
+from evenkeel.chaos.clients.prober.inside import INTERVAL_S
 from evenkeel.chaos.clients.probes import placements, routes
 from evenkeel.chaos.clients.probes.probes import HANG_S, Probes, patient
 from evenkeel.chaos.clients.probes.served import Sent
@@ -28,6 +29,7 @@ MAX_INTERVAL_S = RESOLUTION_S / 2
 TRIAL_S = 1.5  # how long a default request must keep succeeding before it is used
 WARM_UP_S = 60.0  # how long a service with new containers may keep failing before the failure counts as permanent
 POLL_S = 0.5
+SUCCESSFUL = (200, 299)
 
 
 class Candidates(NamedTuple):
@@ -53,9 +55,42 @@ def candidates(context: ExperimentContext, app: Application, path: str = "/", te
 
 
 def choose(context: ExperimentContext, candidates: Sequence[Candidates], warm_up_s: float) -> Choice:
-    """Try the pages, and return one request for each name. Of applications that share a Service, the first gets it."""
-    pages = {page.name: page for each in reversed(candidates) for page in each.pages}
-    tried = try_pages(context, list(pages.values()), warm_up_s)
+    """Try the pages, and return one request for each name."""
+    return _with_health_checks(try_pages(context, _pages(candidates), warm_up_s), candidates)
+
+
+def assume(candidates: Sequence[Candidates]) -> Choice:
+    """Return what `choose` returns if each page responds promptly with 2xx, and can't be a login page."""
+    pages = [replace(page, good_status=SUCCESSFUL) for page in _pages(candidates)]
+    return _with_health_checks(Choice(pages), candidates)
+
+
+def choose_from(probes: Probes, candidates: Sequence[Candidates]) -> Choice | None:
+    """Choose by the calls of running `probes` that send what `assume` has returned.
+
+    Return None as soon as a call shows that this takes `choose`, which accepts redirects, and waits for a service that
+    is slow or warming up.
+    """
+    guesses = _pages(candidates)
+    names, until = {guess.name for guess in guesses}, probes.started + TRIAL_S
+    for _ in attempts(TRIAL_S + HANG_S + 1, INTERVAL_S):
+        sent = [request for request in probes.requests() if request.probe.name in names]
+        calls = (call for request in sent for call in request.history.calls if isinstance(call, Sample))
+        if any(request.throttled for request in sent) or any(map(_may_be_warming_up, calls)):
+            break
+        if all(request.history.is_complete(until) for request in sent):
+            trials = {request.probe.name: _latest(request.history) for request in sent}
+            is_conclusive = all(trials.get(name) for name in names)
+            return _with_health_checks(_judge(guesses, trials), candidates) if is_conclusive else None
+    return None
+
+
+def _pages(candidates: Sequence[Candidates]) -> list[Probe]:
+    """Return one page for each name. Of applications that share a Service, the first gets it."""
+    return list({page.name: page for each in reversed(candidates) for page in each.pages}.values())
+
+
+def _with_health_checks(tried: Choice, candidates: Sequence[Candidates]) -> Choice:
     chosen = {page.name: page for page in tried.probes}
     for check in (check for each in candidates for check in each.health_checks):
         chosen.setdefault(check.name, check)
@@ -87,6 +122,10 @@ def try_pages(context: ExperimentContext, guesses: Sequence[Probe], warm_up_s: f
             if not waiting:
                 break
             progress.report(f"waiting for {join_truncated(sorted(waiting))} to respond")
+    return _judge(guesses, trials)
+
+
+def _judge(guesses: Sequence[Probe], trials: Mapping[str, Sequence[Sample]]) -> Choice:
     working, rejected = [], []
     for guess in guesses:
         if (calls := trials[guess.name]) and all(call.ok for call in calls):

@@ -52,6 +52,7 @@ SECRET_PERMISSIONS = allow("create deletecollection", "secrets", "", NAMESPACE)
 
 PROGRAM = "/evenkeel/prober"
 POLL_S = 0.3
+START_POLL_S = 0.1
 START_TIMEOUT_S = 30.0
 SIDECAR_TIMEOUT_S = 30.0  # in addition, for a pod with injected containers
 BLOCKED_AFTER_S = 5.0  # a request that a NetworkPolicy forbids counts as blocked after this long without a response
@@ -159,7 +160,7 @@ class ProbePod:
 
         Raises `RestError`.
         """
-        for _ in attempts(self.start_timeout_s, POLL_S):
+        for _ in attempts(self.start_timeout_s, START_POLL_S):
             pod = self.read_pod()
             if pod is None:
                 break
@@ -310,6 +311,7 @@ class ProbePod:
     def read_back(self, until: float) -> None:
         """Read the whole log up to the time `until`. If it stays incomplete, `log_problem` says why."""
         self.stop()
+        clock.sleep(max(0.0, until + inside.INTERVAL_S - clock.now()))  # until its next line is written
         ended = ""
         for _ in attempts(FINAL_LOG_READ_TIMEOUT_S, POLL_S):
             try:

@@ -96,6 +96,13 @@ class Probes:
         """
         if self.outside:
             self._start_prober()
+        self.send_from_pods(self.inside)
+
+    def send_from_pods(self, probes: Sequence[Probe]) -> None:
+        """Replace the pods, and their samples, with pods that send `probes`. The errors are those of `start`."""
+        while self.groups:
+            self.groups.pop().close()
+        self.inside = probes
         for at in range(0, len(self.inside), MAX_PROBES):
             self._start_pods(self.inside[at : at + MAX_PROBES])
         self.started = clock.now()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 
 from evenkeel.artifacts.tools import ArtifactError
@@ -12,7 +12,7 @@ from evenkeel.chaos.clients.data.workload import DataWorkload
 from evenkeel.chaos.clients.prober import inside
 from evenkeel.chaos.clients.prober.prober import Prober, ProberError
 from evenkeel.chaos.clients.probes import default_requests, long_timeouts, routes
-from evenkeel.chaos.clients.probes.default_requests import Candidates
+from evenkeel.chaos.clients.probes.default_requests import Candidates, Choice
 from evenkeel.chaos.clients.probes.probe_pod import POLL_S
 from evenkeel.chaos.clients.probes.probes import PodOptions, Probes
 from evenkeel.chaos.clients.probes.served import Sent
@@ -46,7 +46,7 @@ def _starting() -> Iterator[None]:
 
 
 class Clients:
-    """The clients that `plan` and the settings ask for. Creating them tries the default requests."""
+    """The clients that `plan` and the settings ask for."""
 
     def __init__(self, run: ExperimentRun, plan: ProbePlan) -> None:
         self.run, self.plan = run, plan
@@ -61,29 +61,47 @@ class Clients:
             candidates = probe_plan.pod_placements(run) if wants_pods else []
             if plan.defined.inside and not candidates:
                 raise RestError(probe_plan.NO_NODE_MESSAGE)
-            defaults = [each if candidates else Candidates([], each.health_checks) for each in plan.defaults]
-            choice = default_requests.choose(context, defaults, WARM_UP_S)
-            named = {probe.name: probe for probe in (*choice.probes, *plan.defined.inside)}
+            self._defaults = [each if candidates else Candidates([], each.health_checks) for each in plan.defaults]
+            self._choice = default_requests.assume(self._defaults)
             outside = [*cluster_probes.probes(run), *plan.from_options, *plan.defined.outside]
             self.probes = Probes(
                 context,
-                long_timeouts.with_copies(context, list(named.values())) if candidates else [],
+                self._inside(self._choice) if candidates else [],
                 [*long_timeouts.with_copies(context, outside), *further_probes(run.fault.observers, context)],
                 candidates,
                 PODS,
                 samples=run.samples_path,
                 max_duration_s=MAX_DURATION_S,
             )
-        self._rejected = choice.rejected
-        self.unprobed_reasons = _unserved(run, plan, named.values())
-        if wants_pods and not candidates:
+        self._lacks_nodes = wants_pods and not candidates
+
+    @property
+    def unprobed_reasons(self) -> list[str]:
+        reasons = _unserved(self.run, self.plan, self._inside(self._choice))
+        if self._lacks_nodes:
             architectures = ", ".join(inside.architectures())
-            self.unprobed_reasons.append(
+            reasons.append(
                 f"no node can run a probe pod: each is hit by the fault, not Ready, or not one of {architectures}"
             )
+        return reasons
 
-    def start(self) -> None:
-        """Start all clients, and wait for their baseline.
+    def _inside(self, choice: Choice) -> list[Probe]:
+        named = {probe.name: probe for probe in (*choice.probes, *self.plan.defined.inside)}
+        return long_timeouts.with_copies(self.run.context, list(named.values()))
+
+    def _try_defaults(self) -> None:
+        """Replace the probe pods unless their default requests were the right ones. Else the trial is baseline too."""
+        if not any(each.pages for each in self._defaults):
+            return
+        if (choice := default_requests.choose_from(self.probes, self._defaults)) is None:
+            self.probes.send_from_pods([])  # a quota may have no room for a further pod
+            choice = default_requests.choose(self.run.context, self._defaults, WARM_UP_S)
+        self._choice = choice
+        if (probes := self._inside(choice)) != self.probes.inside:
+            self.probes.send_from_pods(probes)
+
+    def start(self, meanwhile: Callable[[], None]) -> None:
+        """Start all clients, and wait for their baseline, during which `meanwhile` is called.
 
         Raises:
             NoBaselineError, LocustfileError, ObjectiveError: A client does not work.
@@ -95,9 +113,11 @@ class Clients:
             run.active_session.journal.record("", removal)
         with _starting():
             self._stack.enter_context(running(self.probes))
+            self._try_defaults()
             if data := run.settings.data_url or write_url(run.fault.observers, context):
                 rate = run.settings.data_rate if run.settings.data_url else DEFAULT_WRITE_RATE
                 self.writer = self._stack.enter_context(running(DataWorkload(data, rate)))
+        meanwhile()
         self.await_baseline()
         if plan.applications:
             services.require_responses(run, plan.defined, self.sent())
@@ -127,7 +147,7 @@ class Clients:
         recordings = [pod.recording() for pod in self.probes.pods]
         with suppress(OSError, SamplesError):  # the verdict reports these
             recordings += [self.probes.prober.recording()] if self.probes.prober else []
-        return self._rejected + [
+        return self._choice.rejected + [
             Sent(probe, conclusive(recording.samples[probe.name]))
             for recording in recordings
             for probe in recording.probes

@@ -45,6 +45,18 @@ def unsteady(clients: Clients) -> Mapping[str, float]:
     return last_failures(_recordings(clients, or_stale=False))
 
 
+def last_failure(clients: Clients) -> float:
+    recordings = _recordings(clients, or_stale=True)
+    samples = (sample for recording in recordings for each in recording.samples.values() for sample in conclusive(each))
+    return max((sample.end for sample in samples if not sample.ok), default=-NEVER)
+
+
+def all_succeeded_since(clients: Clients, moment: float) -> bool:
+    """Return whether each probe from this machine, such as that of API writes, has begun a successful request."""
+    series = (samples for recording in _outside(clients) for samples in recording.samples.values())
+    return all(any(sample.ok and sample.start >= moment for sample in samples) for samples in series)
+
+
 def last_api_failure(clients: Clients) -> float:
     probed = (
         recording.samples[probe.name]

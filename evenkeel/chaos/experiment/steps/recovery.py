@@ -13,9 +13,10 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.context.application import TEMPLATE_KINDS
-from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
+from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out, targeted
 from evenkeel.chaos.experiment.experiment_run import NO_VICTIM, ExperimentRun
 from evenkeel.chaos.experiment.steps.injection import refresh_evidence
+from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import BlockEnd, UnprovenError
 from evenkeel.chaos.faults.fault_checks import Ending
@@ -32,6 +33,7 @@ logger = logging.getLogger("evenkeel.experiments")
 
 POLL_S = 0.2
 HEALTH_POLL_S = 1.0  # lists of nodes and control-plane pods are large, and take CPU time from the recovery
+POLL_SHARE = 0.05  # after a fault on pods, a pause between two polls is this share of the wait so far
 ROLLBACK_TIMEOUT_S = 60.0
 BUDGET_SYNC_TIMEOUT_S = 5.0
 # The wait for health is short after an incomplete rollback: the block can't pass any more, and a paused rollout never
@@ -130,8 +132,7 @@ def roll_back(run: ExperimentRun) -> None:
         if actor not in (None, RUNNER_ROLE):
             run.problems.append(f"the {actor} undid the fault on {run.victim} before the experiment was over")
         # Roll back only the fault: the final checks still need the run's Lease and its writes.
-        others = frozenset(entry.id for entry in journal.entries() if entry.id != run.injection.journal_entry)
-        result = heal_journal(journal, RUNNER_ROLE, timeout_s=ROLLBACK_TIMEOUT_S, keep=others)
+        result = heal_journal(journal, RUNNER_ROLE, timeout_s=ROLLBACK_TIMEOUT_S, only=[run.injection.journal_entry])
         run.problems += result.incomplete
         run.injection.is_rollback_incomplete |= bool(result.incomplete)
         if result.failed:
@@ -162,7 +163,8 @@ def wait_healthy(
     progress.report(f"waiting for a healthy cluster, for up to {timeout_s:.0f} s")
     healthy_since, run.times.healthy = run.times.healthy, NEVER
     started = clock.now()
-    for _ in attempts(NEVER, HEALTH_POLL_S):
+    was_unhealthy = False
+    while True:
         if run.is_ending_early:
             return ""
         problems = [*run.context.health_problems(), *run.injection.victim_nodes.poll(run.context)]
@@ -173,8 +175,9 @@ def wait_healthy(
         if access.is_lost(run.context):
             return ""  # the verdict reports the lost access
         healthy_since = NEVER if problems else min(healthy_since, clock.now())
-        settled = clock.now() - healthy_since >= experiment.settle_s and not unsteady()
-        if settled and clock.now() - api_failed() >= experiment.reports_s:
+        was_unhealthy |= bool(problems)
+        settles_at = min(healthy_since, NEVER if was_unhealthy else replaced_since(run)) + experiment.settle_s
+        if clock.now() >= settles_at and not unsteady() and clock.now() - api_failed() >= experiment.reports_s:
             run.times.healthy = healthy_since
             run.checks += [check for check in run.injection.victim_nodes.checks() if check not in run.checks]
             _await_shutdowns(run)
@@ -186,7 +189,32 @@ def wait_healthy(
             problems = problems or _late(unsteady(), api_failed(), deadline)
             if problems:
                 break
+        pause_s, until_settled_s = _pause_s(run, started), settles_at - clock.now()
+        clock.sleep(until_settled_s if 0 < until_settled_s < pause_s else pause_s)
     return f"timed out after {deadline - started:.0f} s waiting for a healthy cluster: {'; '.join(problems)}"
+
+
+def _pause_s(run: ExperimentRun, since: float) -> float:
+    if not run.context.only_pods:
+        return HEALTH_POLL_S
+    return min(HEALTH_POLL_S, max(POLL_S, POLL_SHARE * (clock.now() - since)))
+
+
+def replaced_since(run: ExperimentRun) -> float:
+    """Return since when the observer has seen the pods of the fault's applications all Ready and unchanged, or `NEVER`.
+
+    This is known only for a fault that just deletes pods. Any rollback may disrupt the applications again.
+    """
+    context = run.context
+    has_only_deleted = run.fault.replaces_pods and run.injection.rollback is None and catalogue.is_built_in(run.fault)
+    if not (has_only_deleted and run.recovered) or run.is_nested or context.awaited_applications:
+        return NEVER
+    changes = [run.observed.changes_to(f"pods/{each.app_name}") for each in targeted(context)]
+    if not all(of_app and all(pod.ready for pod in of_app[-1].new) for of_app in changes):
+        return NEVER
+    since = max(of_app[-1].at for of_app in changes)
+    polls = map(run.observer.poll_history, run.observer.kinds)
+    return NEVER if any(at > since for each in polls for at, _ in each.failed) else since
 
 
 def _late(unsteady: Mapping[str, float], api_failed: float, deadline: float) -> list[str]:
@@ -241,19 +269,21 @@ def _await_shutdowns(run: ExperimentRun) -> None:
     Controllers no longer count a terminating pod, but its exit can still cut off requests.
     """
     timeout_s = run.experiment.healthy_within_s
-    problem = ""
-    for _ in attempts(timeout_s, HEALTH_POLL_S):
-        if run.is_ending_early:
-            return
+    started, problem = clock.now(), ""
+    while not run.is_ending_early:
         try:
             pods = run.context.terminating_pods()
         except ClusterError as error:
             problem = str(error)
-            continue
-        names = [pod.name for pod in pods if pod.metadata.uid not in run.injection.already_terminating]
-        if not names:
+        else:
+            names = [pod.name for pod in pods if pod.metadata.uid not in run.injection.already_terminating]
+            if not names:
+                return
+            if not problem:
+                progress.report(f"waiting for terminating pods, for up to {timeout_s:.0f} s")
+            advice = "wait for that within the block, or shorten the shutdown"
+            problem = f"{join_truncated(names)} still terminating; {advice}"
+        if clock.now() > started + timeout_s:
+            run.problems.append(f"the shutdown of the replaced pods was not seen within {timeout_s:.0f} s: {problem}")
             return
-        if not problem:
-            progress.report(f"waiting for terminating pods, for up to {timeout_s:.0f} s")
-        problem = f"{join_truncated(names)} still terminating; wait for that within the block, or shorten the shutdown"
-    run.problems.append(f"the shutdown of the replaced pods was not seen within {timeout_s:.0f} s: {problem}")
+        clock.sleep(_pause_s(run, started))

@@ -88,12 +88,37 @@ def test_available_service_passes_and_no_client_pod_is_left(
     result = runner.run("pod-kill", settings)
     assert result.verdict == "pass", result.reason
     assert target(result, "service reference/web").requests > 10
-    assert len(kubelet.started) == 3  # the first one tries `GET /`
+    assert len(kubelet.started) == 4  # the first two find no page at `/`
     assert len({pod["spec"]["nodeName"] for pod in kubelet.started}) == 2
     assert not [path for path in api.objects if path.startswith((OWN_PODS, CONFIG_MAPS))]
     assert result.history is not None
     pods = history_file.load(tmp_path / "run" / result.history).probes.pods
     assert [bool(pod.recording.samples["dns"]) for pod in pods] == [True, True]
+
+
+@pytest.mark.parametrize(
+    ("status", "good_status", "pod_starts"), [(200, (200, 299), 2), (302, (300, 399), 5), (404, (200, 399), 4)]
+)
+def test_the_pods_that_try_the_default_request_stay_if_it_is_the_right_one(
+    api: FakeApi,
+    settings: Settings,
+    kubelet: FakeKubelet,
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    status: int,
+    good_status: tuple[int, int],
+    pod_starts: int,
+) -> None:
+    respond = api.respond
+    monkeypatch.setattr(
+        api, "respond", lambda method, path, *rest: (status, "web") if path == "/" else respond(method, path, *rest)
+    )
+    result = runner.run("pod-kill", settings)
+    assert result.verdict == "pass", result.reason
+    assert len(kubelet.started) == pod_starts
+    for pod in history_file.load(tmp_path / "run" / result.history).probes.pods:
+        [sent] = [probe for probe in pod.recording.probes if probe.name == "service reference/web"]
+        assert (sent.good_status, sent.path == "/") == (good_status, status != 404)
 
 
 def test_nothing_is_changed_if_the_prober_cannot_be_built(
