@@ -165,7 +165,7 @@ def table(arguments: argparse.Namespace, results: Results) -> None:
 
 
 def _time_audits(results: Results, rounds: int) -> None:
-    medians = []
+    medians: list[float] = []
     for services in AUDITED_SERVICES:
         log(f"auditing {services:,} services")
         directory = results.directory / f"audit-{services}"

@@ -7,7 +7,7 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
@@ -15,6 +15,7 @@ from typing import NamedTuple
 from evenkeel.report import runs
 
 PROGRAMS = Path(sys.executable).parent
+SHOW_INTERVAL_S = 1.0
 
 
 class BenchmarkError(Exception):
@@ -41,7 +42,7 @@ def timed(
 ) -> Finished:
     """Run a program of this Python's environment in `directory`, and append its output to PROGRAM.log there.
 
-    After Ctrl-C the program gets one SIGINT, and all the time that it needs to roll back.
+    After Ctrl-C the program gets one signal, and all the time that it needs to roll back.
 
     Raises:
         BenchmarkError: The exit code is not one of `codes`.
@@ -51,35 +52,30 @@ def timed(
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
     environment |= {runs.RUNS_DIRECTORY_ENV_VAR: str(directory / "runs"), "PYTHONUNBUFFERED": "1", **variables}
     file = directory / f"{program}.log"
-    started = time.monotonic()
-    with (
-        file.open("a", buffering=1) as kept,
-        subprocess.Popen(
+    output = ""
+    # With a pipe, a helper process that outlives the program would prolong its time.
+    with file.open("a") as written, file.open(errors="replace") as read:
+        read.seek(0, os.SEEK_END)
+        started = time.monotonic()
+        process = subprocess.Popen(
             [PROGRAMS / program, *arguments],
             cwd=directory,
             env=environment,
             stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-            errors="replace",
+            stdout=written,
+            stderr=written,
             process_group=0,
-        ) as process,
-    ):
-
-        def lines() -> Iterator[str]:
-            for line in process.stdout or ():
-                kept.write(line)
-                if show:
-                    print(line, end="", file=sys.stderr, flush=True)
-                yield line
-
+        )
         try:
-            output = "".join(lines())
-        except KeyboardInterrupt:
+            while process.returncode is None:
+                with suppress(subprocess.TimeoutExpired):
+                    process.wait(SHOW_INTERVAL_S if show else None)
+                output += (new := read.read())
+                print(new * show, end="", file=sys.stderr, flush=True)
+        except BaseException:
+            is_background_job = signal.getsignal(signal.SIGINT) is signal.SIG_IGN  # which the program has inherited
             with suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGINT)
-            list(lines())
+                os.killpg(process.pid, signal.SIGTERM if is_background_job else signal.SIGINT)
             process.wait()
             raise
     if process.returncode not in codes:

@@ -11,8 +11,9 @@ import pytest
 from benchmarks.speed import breakdown, cases, cluster
 from benchmarks.speed.__main__ import main
 from benchmarks.speed.breakdown import Activity, Span, Step
-from benchmarks.speed.commands import Finished
+from benchmarks.speed.commands import Finished, timed
 from evenkeel.chaos.history.pod_lives import PodLife
+from evenkeel.chaos.safety.interrupt import graceful_shutdown
 from evenkeel.kube.clusters.cluster import ClusterError
 from tests.chaos.replay.record import CASES, unpack
 from tests.lab.incidents import CAUSES, IN_BOTH_VARIANTS
@@ -64,6 +65,25 @@ def test_a_run_is_right_only_with_exactly_the_known_weaknesses(tmp_path: Path) -
     assert (outcome(first, *others).is_right, outcome().planned_s) == (True, 420)
     assert not outcome(*others).is_right
     assert not outcome(first, *others, (first[0], "another-service", "")).is_right
+
+
+@pytest.mark.integration(waits=True)
+def test_an_interrupted_command_may_finish_its_rollback(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("evenkeel.chaos.safety.interrupt.requests_to_end", [])
+    script = """
+import os, signal, time
+signal.signal(signal.SIGTERM, signal.default_int_handler)
+try:
+    os.kill(os.getppid(), signal.SIGTERM)
+    time.sleep(600)
+except KeyboardInterrupt:
+    time.sleep(0.5)
+    print("rolled back")
+"""
+    assert timed(["python", "-c", "print('earlier')"], tmp_path, show=True).output == "earlier\n"
+    with pytest.raises(KeyboardInterrupt), graceful_shutdown():
+        timed(["python", "-c", script], tmp_path)
+    assert (tmp_path / "python.log").read_text() == "earlier\nrolled back\n"
 
 
 def test_a_namespace_that_exists_already_is_not_deleted(monkeypatch: pytest.MonkeyPatch) -> None:
