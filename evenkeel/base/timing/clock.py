@@ -3,10 +3,22 @@
 from __future__ import annotations
 
 import time
-from threading import Event
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from threading import Event, local
 
 # On macOS, which has no CLOCK_BOOTTIME, CLOCK_MONOTONIC_RAW is the clock of `time.monotonic` plus the time asleep.
 _CLOCK: int = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC_RAW)
+
+INTERRUPTION_POLL_S = 0.2
+
+
+class _Interruptions(local):
+    def __init__(self) -> None:
+        self.checks: list[Callable[[], None]] = []
+
+
+_interruptions = _Interruptions()
 
 
 class Clock:
@@ -44,8 +56,31 @@ def unix_time() -> float:
 
 
 def sleep(seconds: float) -> None:
-    """Pause this thread."""
-    current.sleep(seconds)
+    """Pause this thread. Within `interruptible`, this raises what the checks raise."""
+    if not _interruptions.checks:
+        return current.sleep(seconds)
+    end = now() + seconds
+    check_interruptions()
+    while (left_s := end - now()) > 0:
+        current.sleep(min(left_s, INTERRUPTION_POLL_S))
+        check_interruptions()
+    return None
+
+
+@contextmanager
+def interruptible(check: Callable[[], None]) -> Iterator[None]:
+    """Call `check` whenever this thread sleeps, so that it can raise as a signal handler does in the main thread."""
+    checks = _interruptions.checks
+    checks.insert(0, check)
+    try:
+        yield
+    finally:
+        checks.remove(check)
+
+
+def check_interruptions() -> None:
+    for check in tuple(_interruptions.checks):
+        check()
 
 
 def wait(event: Event, seconds: float) -> bool:

@@ -38,7 +38,7 @@ from evenkeel.chaos.faults.fault_checks import Ending, by_type
 from evenkeel.chaos.history.history import History
 from evenkeel.chaos.history.outside_changes import ChangeWatcher, OwnWrites
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.safety import safety_session
+from evenkeel.chaos.safety import safety_session, workers
 from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
 from evenkeel.chaos.safety.monitor import Monitor, StopCondition, Stopped
 
@@ -55,7 +55,7 @@ class StepError(Exception):
 
 @dataclass
 class _Stack:
-    """The blocks that are open on one cluster, outermost first, and what they share."""
+    """The blocks that are open on one cluster, or in one worker, outermost first, and what they share."""
 
     blocks: list[Block] = field(default_factory=list)
     runs: list[ExperimentRun] = field(default_factory=list)  # includes the runs of blocks that have ended
@@ -65,7 +65,7 @@ class _Stack:
     signals: Sequence[str] = ()  # the names of the signals, such as SIGINT, that this process has received
 
 
-_stacks: dict[tuple[str, ...], _Stack] = {}
+_stacks: dict[tuple[object, ...], _Stack] = {}
 
 
 def runs_in_effect() -> list[ExperimentRun]:
@@ -431,7 +431,7 @@ class Block:
 
     @contextmanager
     def _on_stack(self) -> Iterator[None]:
-        key = safety_session.cluster_key(self.run.context.cluster)
+        key = (*safety_session.cluster_key(self.run.context.cluster), workers.current())
         stack = self._stack = _stacks.setdefault(key, self._stack)
         self.run.monitor = stack.monitor
         with ExitStack() as scope:

@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+import threading
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from pathlib import Path
 
 import msgspec
 from filelock import FileLock, Timeout
 
 from evenkeel.base.timing.waiting import attempts
+from evenkeel.chaos.safety import workers
 from evenkeel.chaos.safety.journal import Entry, Journal, JournalError
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError, apply_rollback, resolve
 from evenkeel.kube.client import connect
@@ -61,14 +65,16 @@ def heal(
     by: str,
     *,
     timeout_s: float = 60.0,
-    keep: frozenset[int] = frozenset(),
+    keep: Collection[int] = (),
+    only: Collection[int] | None = None,
     paused: bool = False,
     open_cluster: ClusterOpener = reopen,
 ) -> HealResult:
     """Roll back the journal's pending changes, newest first, retrying for up to `timeout_s` seconds.
 
-    The function is idempotent. `by` is the role recorded in the journal, and the entry ids in `keep` are skipped.
-    `paused` means that the runner is paused, and may resume in the middle of a change.
+    The function is idempotent. `by` is the role recorded in the journal, and the entry ids in `keep` are skipped, as
+    are those not in `only`. A worker rolls back only what it has recorded itself. `paused` means that the runner is
+    paused, and may resume in the middle of a change.
 
     If the rollback of a fault fails, the next one is still tried: a node must be powered on even while the API server
     that runs on it is down. The run's own objects are removed strictly in order, because its namespace is kept as long
@@ -78,8 +84,14 @@ def heal(
     errors: dict[int, str] = {}
     incomplete: list[str] = []
 
+    worker = workers.current()
+
+    def is_wanted(entry: Entry) -> bool:
+        is_own = worker is None or entry.id in worker.entries
+        return is_own and (only is None or entry.id in only) and entry.id not in keep and entry.id not in undone
+
     def remaining() -> list[Entry]:
-        return due([entry for entry in journal.pending() if entry.id not in keep and entry.id not in undone])
+        return due([entry for entry in journal.pending() if is_wanted(entry)])
 
     def each_once() -> Iterator[Entry]:
         tried: set[int] = set()
@@ -89,7 +101,7 @@ def heal(
 
     for _ in attempts(timeout_s, RETRY_INTERVAL_S):
         try:
-            with FileLock(f"{journal.path}.lock", timeout=RETRY_INTERVAL_S, mode=0o600):
+            with _shared_lock.held(journal.path) if worker or only else _file_lock(journal.path):
                 has_removal_failed = False
                 for entry in each_once():
                     is_own_object = not entry.fault
@@ -111,6 +123,32 @@ def heal(
             break
     failed = [f"{entry.rollback.text}: {errors.get(entry.id, 'not tried')}" for entry in remaining()]
     return HealResult(undone=list(undone.values()), failed=failed, incomplete=incomplete)
+
+
+def _file_lock(journal: Path) -> FileLock:
+    return FileLock(f"{journal}.lock", timeout=RETRY_INTERVAL_S, mode=0o600, thread_local=False)
+
+
+class _SharedLock:
+    """Threads that roll back different entries share the lock, so that none keeps another's fault in place."""
+
+    def __init__(self) -> None:
+        self._mutex = threading.Lock()
+        self._locks: dict[Path, FileLock] = {}
+
+    @contextmanager
+    def held(self, journal: Path) -> Iterator[None]:
+        with self._mutex:
+            lock = self._locks.setdefault(journal, _file_lock(journal))
+            lock.acquire()  # it counts its holders
+        try:
+            yield
+        finally:
+            with self._mutex:
+                lock.release()
+
+
+_shared_lock = _SharedLock()
 
 
 def _record_done(journal: Journal, entry: Entry, by: str, paused: bool) -> None:

@@ -12,6 +12,9 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from types import FrameType
 
+from evenkeel.base.timing import clock
+from evenkeel.chaos.safety import workers
+
 MESSAGE = "interrupted; the running experiment was ended early"
 
 requests_to_end: list[int] = []
@@ -67,16 +70,22 @@ def graceful_shutdown() -> Iterator[Sequence[str]]:
     """Raise `Interrupted` on the first SIGINT or SIGTERM, and ignore later ones so that the rollback can finish.
 
     A signal that was already ignored, as in a shell's background job, stays ignored. The yielded list gets the name of
-    the signal.
+    the signal. A worker is interrupted in the same way, when it next sleeps or changes something.
     """
     received: list[str] = []
+    worker = workers.current()
+
+    def check() -> None:
+        if worker and (cause := worker.take_cause()):
+            received.append(cause)
+            raise Interrupted(cause)
 
     def handle(number: int, frame: FrameType | None) -> None:
         if not received:
             received.append(_causes.pop() if _causes else signal.Signals(number).name)
             raise Interrupted(received[0])
 
-    with _handling(handle):
+    with clock.interruptible(check) if worker else _handling(handle):
         yield received
 
 

@@ -17,6 +17,7 @@ import fcntl
 import logging
 import os
 import socket
+import threading
 from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
 from pathlib import Path
@@ -24,6 +25,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
+from evenkeel.chaos.safety import workers
 from evenkeel.chaos.safety.journal_versions import VERSION, migrated
 from evenkeel.chaos.safety.process import Process
 from evenkeel.chaos.safety.rollback import Rollback
@@ -95,6 +97,7 @@ class Journal:
     def __init__(self, path: Path) -> None:
         self.path = path.absolute()
         self._cached = b""  # the file as it was last read or written here
+        self._lock = threading.RLock()
 
     def open(self, role: str, cluster: Mapping[str, str] | None = None) -> None:
         """Record that this process uses the journal in `role`. Raises `JournalError` if the write fails."""
@@ -102,8 +105,11 @@ class Journal:
 
     def record(self, fault: str, rollback: Rollback) -> int:
         """Record a change before it is made, and return the entry's id once it is on disk. Raises `JournalError`."""
-        entry_id = max((entry.id for entry in self.entries()), default=0) + 1
-        self._append(Entry(id=entry_id, fault=fault, rollback=rollback, at=_now()))
+        with self._lock:
+            entry_id = max((entry.id for entry in self.entries()), default=0) + 1
+            if worker := workers.current():
+                worker.entries.add(entry_id)
+            self._append(Entry(id=entry_id, fault=fault, rollback=rollback, at=_now()))
         return entry_id
 
     def done(self, entry_id: int, by: str, *, paused: bool = False) -> None:
@@ -132,7 +138,9 @@ class Journal:
     def _lines(self) -> list[Line]:
         """Return all records. Raises `StateError` if another user could have written the file."""
         lines = []
-        for text in self._read().splitlines():
+        with self._lock:
+            content = self._read()
+        for text in content.splitlines():
             with contextlib.suppress(msgspec.MsgspecError):  # empty, or cut off by a crash
                 lines.append(_decoder.decode(text))
         version = next((line.version for line in lines if isinstance(line, Version)), 0)
@@ -158,12 +166,12 @@ class Journal:
         return self._cached
 
     def _append(self, line: Line) -> None:
-        is_new = not self._read()  # which restores a deleted journal
         data = b"\n" + msgspec.json.encode(line) + b"\n"  # a crash may have left half a line: ours stands alone
-        if is_new:
-            data = msgspec.json.encode(Version(VERSION)) + data
-        self._write(data)
-        self._cached += data
+        with self._lock:
+            if not self._read():  # which restores a deleted journal
+                data = msgspec.json.encode(Version(VERSION)) + data
+            self._write(data)
+            self._cached += data
 
     def _write(self, data: bytes) -> None:
         try:

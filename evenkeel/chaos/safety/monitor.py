@@ -10,11 +10,12 @@ from __future__ import annotations
 import signal
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 
 import msgspec
 
 from evenkeel.base.timing import clock
+from evenkeel.chaos.safety import workers
 
 STOP_SIGNAL = signal.SIGURG  # ignored by default, so a late one is harmless; Chaos Toolkit uses SIGUSR1 and SIGUSR2
 POLL_S = 0.5
@@ -62,25 +63,27 @@ class Monitor:
         # no lock, which a signal handler could not take.
         self._watches: list[None] = []
         self._protected: list[None] = []
-        self._may_interrupt = False
+        self._may_interrupt = self._needs_signal = False
         self._cancelled = False
 
     @contextmanager
     def interrupting(self) -> Iterator[None]:
         """Within the block, raise `Stopped` in the calling thread as soon as a condition triggers.
 
-        This uses a signal, so it works only in the main thread. Any other thread must call `check` instead.
+        The main thread gets a signal, and a worker is interrupted when it sleeps. Any other thread must call `check`.
         """
-        if threading.current_thread() is not threading.main_thread():
-            yield
-            return
-        previous = signal.signal(STOP_SIGNAL, self._interrupt)
-        self._may_interrupt = True
-        try:
-            yield
-        finally:
-            self._may_interrupt = False
-            signal.signal(STOP_SIGNAL, previous or signal.SIG_DFL)
+        self._needs_signal = threading.current_thread() is threading.main_thread()
+        with ExitStack() as stack:
+            if self._needs_signal:
+                previous = signal.signal(STOP_SIGNAL, self._interrupt)
+                stack.callback(signal.signal, STOP_SIGNAL, previous or signal.SIG_DFL)
+            elif workers.current():
+                stack.enter_context(clock.interruptible(self._interrupt))
+            self._may_interrupt = True
+            try:
+                yield
+            finally:
+                self._may_interrupt = False
 
     @contextmanager
     def watching(self, conditions: Sequence[StopCondition], roll_back: Callable[[], None]) -> Iterator[None]:
@@ -143,7 +146,7 @@ class Monitor:
 
         threading.Thread(target=roll_back_if_late, daemon=True).start()
         while self._watches:
-            if self._may_interrupt:
+            if self._may_interrupt and self._needs_signal:
                 signal.pthread_kill(threading.main_thread().ident or 0, STOP_SIGNAL)
             clock.sleep(SIGNAL_RESEND_INTERVAL_S)
         left.set()

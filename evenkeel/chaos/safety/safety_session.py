@@ -69,6 +69,7 @@ class SafetySession:
         self._mirror = Mirror(rest, self.journal, self.lease)
         self._stop: lever.Stop | None = None
         self._ended = threading.Event()
+        self._lock = threading.RLock()
         self.start_watchdog()
         shared = [
             rollback(records.delete, "remove the record of the run's rollbacks", cluster, {"run": run}),
@@ -77,7 +78,7 @@ class SafetySession:
         if not cluster.confined_to:
             shared.insert(0, rollback(lease.delete_run_namespace, "remove the namespace of the run", cluster))
         try:
-            self._shared = frozenset([self.journal.record("", cleanup) for cleanup in shared])
+            self._shared = {self.journal.record("", cleanup) for cleanup in shared}
         except Exception:
             self.guard.stop(wait_s=WATCHDOG_STOP_TIMEOUT_S)
             raise
@@ -97,17 +98,19 @@ class SafetySession:
             GuardError: The run's rollbacks can't be recorded in the cluster.
         """
         prepare_start(self._cluster)
-        is_first = not self.lease.taken
-        if not self._cluster.confined_to:
-            lease.wait_for_cleanup(rest)
-            run_namespace.create(rest)
-        self.lease.take()
+        with self._lock:
+            is_first = not self.lease.taken
+            if not self._cluster.confined_to:
+                lease.wait_for_cleanup(rest)
+                run_namespace.create(rest)
+            self.lease.take()
         if is_first:
             threading.Thread(target=self._watch_lever, args=[rest], name="safety-lever", daemon=True).start()
         lease.refuse_if_overlapping(rest, run_namespace.namespace(self._cluster))
         self._before_change(anew=True)
 
     def _before_change(self, *, anew: bool = False) -> None:
+        clock.check_interruptions()
         if self._stop is not None:  # even if it has been lifted since
             raise GuardError(str(self._stop))
         self._mirror.add(anew=anew)
@@ -147,8 +150,7 @@ class SafetySession:
             yield
         finally:
             self._shared -= held
-            others = frozenset(entry.id for entry in self.journal.entries()) - held
-            heal(self.journal, RUNNER_ROLE, timeout_s=ROLLBACK_TIMEOUT_S, keep=others)
+            heal(self.journal, RUNNER_ROLE, timeout_s=ROLLBACK_TIMEOUT_S, only=held)
             self._mirror.prune()
 
     def clean_up(self, timeout_s: float = ROLLBACK_TIMEOUT_S, keep: frozenset[int] = frozenset()) -> HealResult:

@@ -1,0 +1,42 @@
+"""Threads that each run blocks of their own, at the same time and under one safety session.
+
+A worker's blocks are not nested in those of other threads, and roll back only their own changes. The caller must give
+the workers victims that can't affect each other.
+"""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+
+_thread = threading.local()
+
+
+@dataclass(eq=False)
+class Worker:
+    causes: Sequence[str]  # why the run ends, once it does; only the main thread gets signals
+    entries: set[int] = field(default_factory=set)  # what it has recorded in the journal
+    _is_ending: bool = False
+
+    def take_cause(self) -> str:
+        """Return why the run ends, but only once, as a signal is handled only once."""
+        if self._is_ending or not self.causes:
+            return ""
+        self._is_ending = True
+        return self.causes[0]
+
+
+def current() -> Worker | None:
+    return getattr(_thread, "worker", None)
+
+
+@contextmanager
+def working(causes: Sequence[str]) -> Iterator[None]:
+    """Make this thread a worker, which is interrupted once another thread has added to `causes`."""
+    _thread.worker = Worker(causes)
+    try:
+        yield
+    finally:
+        del _thread.worker
