@@ -116,12 +116,11 @@ def _show_plan(plan_run: PlanRun) -> None:
 
 def _announce(plan_run: PlanRun, fault: PlannedFault) -> None:
     """Print which fault starts next, the estimated time left, and whether it is repeated to confirm a weakness."""
-    done = len(plan_run.findings.experiments)
-    total = done + len(plan_run.plan.faults)
+    total = plan_run.started - 1 + len(plan_run.plan.faults)
     action = describe_action(fault.kind, fault.victims, plan_run.scope.prefix, fault.workload)
     again = "" if plan_run.findings.weaknesses.suspected.keys().isdisjoint(fault.tests) else " (repeated)"
     remaining = format_estimate(plan_run.plan.seconds)
-    print_stderr(wrap_to_terminal(f"Fault {done + 1} of {total}, {remaining} to go: {action}{again}"))
+    print_stderr(wrap_to_terminal(f"Fault {plan_run.started} of {total}, {remaining} to go: {action}{again}"))
 
 
 def _record_dependencies(plan_run: PlanRun, fault: PlannedFault) -> None:

@@ -20,6 +20,7 @@ from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.prove.judge.comparison import CellOutcome
 from evenkeel.chaos.prove.judge.coverage import Caveat
 from evenkeel.chaos.prove.judge.findings import Findings
+from evenkeel.chaos.prove.plan.durations import WEAKNESS_S
 from evenkeel.chaos.prove.plan.model import Plan
 from evenkeel.chaos.prove.run.peak_load import SATURATION_CHECK
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, RequestResult, Result
@@ -33,9 +34,10 @@ REACHABILITY_NOTE = (
     "These probes show that the service is reachable, not that it works. To test that, define an HTTP request, or a "
     "TCP request with `expect_text`, under `probes` in the policy."
 )
+LANES_NOTE = "Faults on services that don't call each other run at the same time."
 REPAIR_NOTE = (
-    "A fault that shows a weakness is repeated. What stays broken is restarted, and then, if needed, the related "
-    "services that the plan rolls out."
+    f"Allow {matrix.format_estimate(WEAKNESS_S)} more for each weakness, because its fault is repeated. What stays "
+    "broken is restarted, and then, if needed, the related services that the plan rolls out."
 )
 ACCEPT_REFUSAL = "To pass without a refused fault, list its service under `accept_untested` in the policy."
 CAVEATS = {
@@ -70,6 +72,7 @@ def fault_lines(plan: Plan, name: str, prefix: str) -> list[str]:
 def plan_text(plan: Plan, dry_runs: Sequence[runner.DryRun], name: str, prefix: str) -> str:
     """Return the plan for the service or namespace `name`. `dry_runs` has one entry for each fault."""
     lines = fault_lines(plan, name, prefix)
+    lines += [LANES_NOTE] if any(fault.lane for fault in plan.faults) else []
     lines += [REPAIR_NOTE] if plan.faults else []
     if accepted := sorted({service for dry_run in dry_runs for service in dry_run.blast_radius}):
         lines.append(f"Accepted outages: {', '.join(accepted)}.")

@@ -11,13 +11,14 @@ from unittest.mock import MagicMock
 import pytest
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Stage
+from evenkeel.base.result.plan import Invariant, Stage
 from evenkeel.chaos.clients.functions.journeys import JourneyError, Settlement
 from evenkeel.chaos.clients.outages import compute_outage
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.prove.judge import coverage
 from evenkeel.chaos.prove.judge.diagnosis import diagnose
 from evenkeel.chaos.prove.judge.trial import Requests, Trial
 from evenkeel.chaos.prove.run import execution, health
@@ -27,7 +28,7 @@ from evenkeel.chaos.prove.run.repair import Repairer
 from evenkeel.chaos.prove.run.traffic import PlanTraffic
 from evenkeel.kube.clusters.nodes.pod_filter import LOSS_S
 from tests.chaos.prove.applications import application, service
-from tests.chaos.prove.trials import END, START, Failing, fault, journey, new_pod, old_pod, requests, trial
+from tests.chaos.prove.trials import END, START, Failing, fault, journey, new_pod, old_pod, requests, result_of, trial
 
 WEB, API, DB = "shop/web", "shop/api", "shop/db"
 SHOP = application(*map(service, (WEB, API, DB)), calls=f"{WEB}>{DB}")
@@ -49,6 +50,7 @@ def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, 
     traffic.unsteady = lambda: PlanTraffic.unsteady(traffic)
     traffic.settle.return_value = {}
     traffic.stalled.return_value = set()
+    traffic.journeys = ["buy"]
     traffic.settle_again = lambda *_: traffic.settle.return_value
     traffic.entries.return_value = frozenset()
     return Executor(traffic, Repairer(SETTINGS, traffic, rolled_out=SHOP.services)), traffic
@@ -142,7 +144,7 @@ def test_work_that_stays_undone_is_cured_or_given_up_so_that_no_later_fault_is_b
 ) -> None:
     running, traffic = executor(requests(WEB))
     traffic.settle.return_value = {"buy": Settlement(19, 4, "")}
-    traffic.stalled = lambda journeys: set() if cure in ("", *restarted) else set(journeys)
+    traffic.stalled = lambda journeys, *_: set() if cure in ("", *restarted) else set(journeys)
     recorded = after_kill(running)
     assert recorded is not None
     assert (restarted, recorded.resumed) == (names, resumed)
@@ -155,7 +157,7 @@ def test_a_stuck_worker_is_found_although_no_work_was_accepted_during_the_fault(
     traffic.await_new_work = lambda since: since + 1
     traffic.settle = lambda until, _: {"buy": Settlement(9, 2 if until > killed.healthy else 0, "")}
     traffic.settle_again = lambda *_: {"buy": Settlement(9, 0, "")}
-    traffic.stalled = lambda journeys: set() if restarted else set(journeys)
+    traffic.stalled = lambda journeys, *_: set() if restarted else set(journeys)
     recorded = running.repair(SHOP, killed)
     assert recorded is not None
     assert (recorded.resumed, recorded.stalled) == ({"buy": WEB}, ["buy"])
@@ -174,7 +176,7 @@ def test_a_stuck_worker_is_not_taken_for_incurable_damage_of_the_faults_target(r
     traffic.entries.return_value = frozenset({WEB})
     traffic.settle.return_value = {"buy": Settlement(54, 54, "")}
     traffic.settle_again = lambda *_: {"buy": Settlement(54, 0, "")}
-    traffic.stalled = lambda journeys: set() if "api" in restarted else set(journeys)
+    traffic.stalled = lambda journeys, *_: set() if "api" in restarted else set(journeys)
     recorded = running.repair(shop, trial(fault(Stage.CRASH, WEB), *traffic.requests()))
     assert recorded is not None
     assert (restarted, recorded.incurable) == (["web", "api"], [])
@@ -259,10 +261,10 @@ def test_nothing_is_restarted_or_judged_after_an_interrupt(restarted: list[str])
 @pytest.mark.usefixtures("restarted")
 def test_damage_that_shows_during_the_next_fault_is_traced_to_the_earlier_one() -> None:
     running, _ = executor(requests(API, Failing(10)), failing=[API])
-    late, earlier = LateDamage(running.repairer), fault(Scenario.ROLLOUT, API)
+    late, earlier = LateDamage(), fault(Scenario.ROLLOUT, API)
     late.note(SHOP, trial(earlier, healthy=-20), 0)
     after_kill(running)
-    [occurrence] = late.occurrences(SHOP)
+    [occurrence] = late.occurrences(SHOP, running.repairer)
     assert (occurrence.test, occurrence.watch_s > 30) == (earlier.tests[0], True)
 
 
@@ -278,16 +280,16 @@ def test_the_outage_of_a_bystander_does_not_become_noise_that_hides_later_ones(
 
 def test_what_no_fault_has_disturbed_is_not_restarted(restarted: list[str]) -> None:
     running, _ = executor(requests(API, Failing(10)), failing=[API])
-    late = LateDamage(running.repairer)
+    late = LateDamage()
     late.note(SHOP, trial(KILL, requests(API)), 0)
-    assert (list(late.occurrences(SHOP)), restarted) == ([], [])
+    assert (list(late.occurrences(SHOP, running.repairer)), restarted) == ([], [])
 
 
 def test_what_fails_after_an_overload_is_neither_restarted_nor_suspected(restarted: list[str]) -> None:
     running, _ = executor(requests(API, Failing(10)), failing=[API])
-    late = LateDamage(running.repairer)
+    late = LateDamage()
     late.note(SHOP, trial(fault(Scenario.ROLLOUT, API), cpu_wait=1), 0)
-    assert (list(late.occurrences(SHOP)), restarted) == ([], [])
+    assert (list(late.occurrences(SHOP, running.repairer)), restarted) == ([], [])
 
 
 @pytest.mark.usefixtures("restarted")
@@ -353,3 +355,52 @@ def test_calls_overlap_while_responses_are_lost_however_long_the_injection_takes
     traffic.start_bursts = note_burst
     running.run(SHOP, fault(Stage.LOST_RESPONSES, f"{WEB}>{DB}"), SETTINGS)
     assert bursts == [pytest.approx(LOSS_S - 4)]
+
+
+def known_to_violate(name: str, invariant: Invariant):
+    return replace(SHOP, services={**SHOP.services, name: service(name, violates=frozenset({invariant}))})
+
+
+def losing(traffic: MagicMock, after_waiting: int) -> list[str]:
+    """Let the journey miss work at first. Return a list that gets its name whenever it is given all its time."""
+    awaited: list[str] = []
+
+    def settle(_, skipped):
+        awaited.extend({"buy"} - set(skipped))
+        return {} if "buy" in skipped else {"buy": Settlement(19, after_waiting, "")}
+
+    traffic.settle, traffic.settle_again = settle, lambda *_: {"buy": Settlement(19, 4, "")}
+    return awaited
+
+
+@pytest.mark.usefixtures("restarted")
+@pytest.mark.parametrize(("known", "is_awaited"), [(DB, False), (API, True)], ids=["the victim", "another service"])
+def test_late_work_is_not_awaited_again_of_a_service_that_is_known_to_lose_work(known: str, is_awaited: bool) -> None:
+    running, traffic = executor(requests(WEB), journey())
+    awaited = losing(traffic, after_waiting=4)
+    shop = known_to_violate(known, Invariant.INTEGRITY)
+    recorded = running.repair(shop, trial(KILL, *traffic.requests()))
+    omitted = coverage.omission(shop, recorded, KILL.tests[0], result_of(shop, recorded), [])
+    assert (bool(awaited), bool(diagnose(recorded, shop)), omitted is None) == (is_awaited,) * 3
+
+
+@pytest.mark.parametrize("is_stuck", [True, False])
+def test_a_known_cure_comes_before_the_wait_for_late_work_unless_the_damage_is_new(
+    restarted: list[str], is_stuck: bool
+) -> None:
+    running, traffic = executor(requests(WEB), journey())
+    running.repairer.cures["buy"] = WEB
+    awaited = losing(traffic, after_waiting=0)
+    traffic.stalled = lambda journeys, *_: set(journeys) if is_stuck and not restarted else set()
+    recorded = running.repair(known_to_violate(WEB, Invariant.RECOVERY), trial(KILL, *traffic.requests()))
+    expected = ([], ["web"], 4) if is_stuck else (["buy"], [], 0)
+    assert (awaited, restarted, recorded.work["buy"].lost) == expected
+
+
+@pytest.mark.usefixtures("restarted")
+@pytest.mark.parametrize(("restarts", "is_awaited"), [([30], True), ([30, 50], False)])
+def test_a_pod_in_a_crash_loop_does_not_get_its_time_to_start_twice(restarts: list[float], is_awaited: bool) -> None:
+    running, traffic = executor(requests(WEB), failing=[WEB])
+    traffic.pods = lambda: [old_pod(WEB, restarts=restarts)]
+    running.watch(SHOP, KILL, 0, 80, 0, lifted=20)
+    assert any(WEB in wait.args[0] for wait in traffic.wait_until_steady.call_args_list) is is_awaited

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import secrets
+from collections.abc import Sequence
 from dataclasses import dataclass
 
+from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context.aim import NamedWorkloads
 from evenkeel.chaos.context.experiment_context import ExperimentContext, targeted
 from evenkeel.chaos.faults.disruption import FaultDisruption, with_effect
@@ -28,6 +30,19 @@ def dropped_responses(context: ExperimentContext, victim: Victim) -> dict[str, i
     script = pod_filter.counters_script(victim.uids, victim.tag)
     states = pod_filter.parse_states("\n".join(shell(context.cluster, node, script) for node in victim.nodes))
     return {uid: sum(state.hit_packets.values()) for uid, state in states.items() if state.hit_packets}
+
+
+def sent_datagrams(contexts: Sequence[ExperimentContext]) -> dict[str, int]:
+    """Return how many UDP datagrams the applications' pods have sent, by UID. Raises `ClusterError`.
+
+    The result is empty unless that number shows the lookups of every pod.
+    """
+    pods = [pod for context in contexts for pod in _running_pods(context)]
+    script = pod_filter.datagrams_script(pod.metadata.uid for pod in pods)
+    nodes = sorted({pod.spec.node_name for pod in pods})
+    outputs = run_concurrently(lambda node: shell(contexts[0].cluster, node, script), nodes)
+    counts = pod_filter.parse_datagrams("\n".join(outputs.values()))
+    return counts if len(counts) == len(pods) else {}
 
 
 def _running_pods(context: ExperimentContext) -> list[Pod]:

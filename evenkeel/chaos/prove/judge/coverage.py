@@ -186,7 +186,7 @@ def _with_gaps(application: Application, trial: Trial, test: PlannedTest) -> lis
 
 
 def may_show_more_alone(application: Application, trial: Trial, test: PlannedTest) -> bool:
-    """Return whether the other victims of a shared fault may have kept it from covering the test.
+    """Return whether the other victims of a shared fault, or other lanes, may have kept it from covering the test.
 
     Together they may have starved the test's clients of CPU. One may also have stopped sending requests or jobs to the
     test's service, so that the service made no calls.
@@ -195,7 +195,7 @@ def may_show_more_alone(application: Application, trial: Trial, test: PlannedTes
     gaps = _with_gaps(application, trial, test)
     if any(requests.was_throttled_since(trial.injected) for requests in gaps):
         return False  # another fault would meet the same rate limit
-    return is_shared and (bool(gaps) or _is_idle(application, trial, test))
+    return (bool(gaps) and (is_shared or trial.has_overlapped)) or (is_shared and _is_idle(application, trial, test))
 
 
 def _is_idle(application: Application, trial: Trial, test: PlannedTest) -> bool:

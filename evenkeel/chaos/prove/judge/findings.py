@@ -111,8 +111,22 @@ class Findings:
         new = (test for test in tests if test not in self.tested and test not in self.unmeasured)
         return list(dict.fromkeys([*self.weaknesses.suspected, *new]))
 
+    @property
+    def exclusive(self) -> set[PlannedTest]:
+        """The tests whose next fault must be the only one in the cluster.
+
+        The faults of other lanes take CPU time, which can fail requests. That does not explain damage that lasts until
+        a restart, or lost work, so those may be confirmed beside other faults.
+        """
+        lasting = {
+            test
+            for test, occurrences in self.weaknesses.suspected.items()
+            if all(seen.weakness.invariant in (Invariant.RECOVERY, Invariant.INTEGRITY) for seen in occurrences)
+        }
+        return (self.weaknesses.alone - lasting) | self._unclear
+
     def with_lessons(self, application: Application) -> Application:
-        """Return the application with what the faults so far have shown about its calls."""
+        """Return the application with what the faults so far have shown about its services and calls."""
         breaking = {
             (weakness.service, weakness.dependency)
             for weakness in self.weaknesses.confirmed
@@ -127,9 +141,13 @@ class Findings:
             )
             for call in application.calls
         ]
-        return dataclasses.replace(
-            application, calls=calls, max_starts=max(1, application.max_starts >> self.overloads)
-        )
+        services = dict(application.services)
+        for weakness in self.weaknesses.confirmed:
+            if weakness.invariant and not weakness.accepted_by and (service := services.get(weakness.service)):
+                violates = service.violates | {weakness.invariant}
+                services[weakness.service] = dataclasses.replace(service, violates=violates)
+        max_starts = max(1, application.max_starts >> self.overloads)
+        return dataclasses.replace(application, services=services, calls=calls, max_starts=max_starts)
 
     def with_measurements(self, estimates: Matrix) -> Matrix:
         """Return the failure matrix in which each tested cell shows the worst measurement instead of the estimate.
@@ -298,7 +316,7 @@ class Findings:
         """Mark the pending tests whose faults can't show anything new as unsupported, so that they get no fault.
 
         Those are the other faults on a call that no request makes, and further abrupt losses of a dependency from which
-        the caller is already known not to recover.
+        the caller is already known not to recover. Nor is a process killed in a container that can't restart.
         """
         if test.stage is Stage.BLACKHOLE and trial.fault.victim_of(test) in trial.unused:
             unused = application.call(test)
@@ -307,12 +325,28 @@ class Findings:
             losses = [] if is_needed else application.by_workload(unused.test(application.loss_stage(unused)))
             for other in (*(replace(test, stage=stage) for stage in JUDGED_BY_BLACKHOLE), *losses):
                 self.unmeasured[other] = Untested(other, Omission.UNSUPPORTED, coverage.UNUSED)
+        process = replace(test, stage=Stage.PROCESS)
+        if test.stage is Stage.CRASH and self._stays_broken(test) and process in self._untried(application):
+            reason = "it already stays broken after a crash; fix that first"
+            self.unmeasured[process] = Untested(process, Omission.UNSUPPORTED, reason)
         for call in self.with_lessons(application).calls:
             stages = map(call.test, (application.loss_stage(call), Stage.LOST_RESPONSES))
             for abrupt in (of_workload for stage in stages for of_workload in application.by_workload(stage)):
                 if call.breaks_caller and self.pending([abrupt]) and abrupt not in self.weaknesses.suspected:
                     reason = "it already stays broken after another fault on that dependency; fix that first"
                     self.unmeasured[abrupt] = Untested(abrupt, Omission.UNSUPPORTED, reason)
+
+    def _untried(self, application: Application) -> set[PlannedTest]:
+        return set(self.pending(application.tests())) - self.weaknesses.suspected.keys()
+
+    def _stays_broken(self, test: PlannedTest) -> bool:
+        """Return whether the latest fault has confirmed that the test's service does not recover by itself."""
+        own = WeaknessKind.NO_RECOVERY, test.service, ""
+        return any(
+            (weakness.kind, weakness.service, weakness.dependency) == own and not weakness.accepted_by
+            for weakness in self.weaknesses.confirmed
+            if len(self._results) - 1 in weakness.experiments
+        )
 
     def give_up(self, test: PlannedTest, reason: str) -> None:
         if test in self.weaknesses.suspected:

@@ -179,6 +179,7 @@ class Trial:
     bursts: Collection[str] = ()  # the journeys whose calls overlapped
     output: Mapping[str, Sequence[str]] = field(default_factory=dict)  # the new Events and log lines, by service
     was_stopped: bool = False  # a total outage that nobody accepted has ended the fault
+    has_overlapped: bool = False  # other lanes had faults meanwhile, and their clients are left out
     cpu_wait: float = 0.0  # the share of the time in which a process had no CPU, if all nodes share a machine
 
     def of(self, services: Collection[str]) -> list[Requests]:

@@ -90,6 +90,11 @@ def unknown_calls(application: Application, observations: Observations, declared
     ]
 
 
+def shows_all_calls(application: Application, observations: Observations, declared: Collection[str]) -> bool:
+    was_sampled = not any(gap.startswith(NOT_SAMPLED) for gap in observations.gaps)
+    return was_sampled and not unknown_calls(application, observations, declared)
+
+
 def _why_no_shell(settings: Settings, profile: Profile, cluster: Cluster) -> str:
     if cluster.confined_to:
         return f"this run is confined to the namespace {cluster.confined_to}"

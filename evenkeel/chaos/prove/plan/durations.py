@@ -19,6 +19,8 @@ OWN_PROBES_S = 15.0
 """The further time that a fault on nodes needs for its own probes and their baseline."""
 WATCH_S = 8.0
 """How long requests are watched after the cluster is healthy again, at least."""
+WEAKNESS_S = 120.0
+"""The assumed time that a weakness adds to a run: its damage, its repair and its repetition."""
 NODE_RETURN_S = 30.0
 """The assumed time from powering a node on until it is Ready and its pods report their status."""
 RESPOND_WITHIN_S = 25.0

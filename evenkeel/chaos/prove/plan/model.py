@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -11,7 +11,7 @@ from msgspec import structs
 from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import FAULT_KINDS, Cell, Row, Scenario
-from evenkeel.base.result.plan import PlannedTest, Stage, Untested
+from evenkeel.base.result.plan import Invariant, PlannedTest, Stage, Untested
 from evenkeel.chaos.context import application as workloads
 from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits, Procedure
 from evenkeel.model.impact.outage_limit import ServiceNames
@@ -20,6 +20,8 @@ if TYPE_CHECKING:
     FaultKind = Scenario | Stage
 else:
     FaultKind = str  # msgspec can't decode a union of two enums, so `PlannedFault` converts it
+type Lane = frozenset[str]
+"""Services that neither call nor are called by any others. See `lanes`."""
 KUBERNETES_API = "default/kubernetes"
 WORKLOAD_KINDS = tuple(dict.fromkeys([*FAULT_KINDS, *workloads.TEMPLATE_KINDS]))
 MAX_VICTIMS = 10
@@ -58,6 +60,7 @@ class Service:
     stop_s: float = 0.0  # how long a deleted pod takes to exit
     eviction_s: float = 0.0  # how long a pod stays bound to an unreachable node
     degraded_reason: str = ""  # what is wrong with its pods for a reason other than the run's faults
+    violates: frozenset[Invariant] = frozenset()  # by the weaknesses that this run has confirmed, unless accepted
     members: Mapping[str, Member] = field(default_factory=dict)  # by reference, if the row has several workloads
     focus: str = ""  # the member that the current fault hits
 
@@ -214,6 +217,10 @@ class Application:
         """Return the application as a fault on `workload` sees it: that workload stands for its Services."""
         return replace(self, services={name: service.about(workload) for name, service in self.services.items()})
 
+    def without_violations(self) -> Application:
+        services = {name: replace(service, violates=frozenset()) for name, service in self.services.items()}
+        return replace(self, services=services)
+
     def loss_stage(self, call: ServiceCall) -> Stage:
         """Return the stage that tests the abrupt loss of the call's dependency.
 
@@ -367,6 +374,7 @@ class PlannedFault:
     recovery_s: float = 0.0  # the estimated time for which it stays in place
     seconds: float = 0.0  # the estimated time from its preflight to its result
     is_required: bool = False  # it is outside the time limit
+    lane: Lane = frozenset()  # empty if no other fault may run meanwhile
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "kind", Stage(self.kind) if self.kind in list(Stage) else Scenario(self.kind))
@@ -396,6 +404,13 @@ class PlannedFault:
     def cuts_power(self) -> bool:
         return self.hits_nodes and self.kind is not Scenario.DRAIN
 
+    @property
+    def starts(self) -> int:
+        """The number of workloads that start pods or containers."""
+        if self.procedure.is_held:
+            return 0
+        return len(self.tests if self.kind is Stage.AWAY_AT_START else self.victims)
+
     def victim_of(self, test: PlannedTest) -> str:
         return self.victims[0] if self.hits_nodes else own_victim(test)
 
@@ -415,7 +430,17 @@ class Plan:
 
     faults: Sequence[PlannedFault]
     untested: Sequence[Untested]
+    busy_s: Mapping[Lane, float] = field(default_factory=dict)  # how long the faults that run already will take
 
     @property
     def seconds(self) -> float:
-        return sum(fault.seconds for fault in self.faults)
+        return max(ends_s(self.busy_s, self.faults).values(), default=0.0)
+
+
+def ends_s(busy_s: Mapping[Lane, float], faults: Iterable[PlannedFault]) -> dict[Lane, float]:
+    """Return when each lane is free again, if `faults` follow the work that takes `busy_s`."""
+    ends = dict(busy_s)
+    for fault in faults:
+        awaited = (end for lane, end in ends.items() if lane == fault.lane or not (lane and fault.lane))
+        ends[fault.lane] = max(awaited, default=0.0) + fault.seconds
+    return ends

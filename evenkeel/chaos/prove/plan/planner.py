@@ -3,21 +3,21 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, PlannedTest, Stage, Tested, Untested
 from evenkeel.chaos.prove.plan import durations, grouping, measurable
-from evenkeel.chaos.prove.plan.model import Aim, Application, FaultKind, Plan, PlannedFault
+from evenkeel.chaos.prove.plan.model import Aim, Application, FaultKind, Lane, Plan, PlannedFault, ends_s, hits_nodes
 from evenkeel.chaos.prove.plan.urgency import urgency
 from evenkeel.chaos.prove.plan.victims import UnsupportedError, victims_for
 
 NO_TIME_REASON = "the fault would not end within --time"
 NO_DEFAULT_TIME_REASON = "the fault would not end within the default time; set --time to allow more, or to accept this"
 
-_Options = dict[tuple[FaultKind, str], dict[PlannedTest, list[str]]]  # by the kind of fault and `PlannedTest.workload`
+_Options = dict[tuple[FaultKind, str, Lane], dict[PlannedTest, list[str]]]  # the text is `PlannedTest.workload`
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -27,6 +27,9 @@ class Constraints:
     refused: Mapping[Aim, tuple[Omission, str]] = field(default_factory=dict)
     unavailable: Mapping[FaultKind, str] = field(default_factory=dict)  # why the cluster has no such fault
     alone: Collection[PlannedTest] = ()  # these must not share a fault
+    lanes: Sequence[Lane] = ()
+    exclusive: Collection[PlannedTest] = ()  # no other lane may have a fault beside theirs
+    busy_s: Mapping[Lane, float] = field(default_factory=dict)  # as in `Plan`
     first: Collection[PlannedTest] = ()  # their faults are repetitions, which come first
     required: Collection[FaultKind] = ()  # a repetition of such a fault is outside the time limit
     due: Collection[FaultKind] = ()  # one fault of each of these kinds is outside the time limit
@@ -41,8 +44,8 @@ def make_plan(application: Application, tests: Iterable[PlannedTest], constraint
     """
     options, untested = _options(application, tests, constraints)
     faults = [
-        durations.with_duration(application, fault, constraints.slowdowns.get(kind, 1.0))
-        for (kind, workload), victims_by_test in options.items()
+        durations.with_duration(application, replace(fault, lane=lane), constraints.slowdowns.get(kind, 1.0))
+        for (kind, workload, lane), victims_by_test in options.items()
         for fault in grouping.group(application.about(workload), kind, victims_by_test, constraints.alone)
     ]
 
@@ -55,17 +58,24 @@ def make_plan(application: Application, tests: Iterable[PlannedTest], constraint
 
     fitting = []
     due = set(constraints.due)
-    remaining_s = constraints.seconds
+    busy_s = constraints.busy_s
     for fault in sorted(faults, key=priority):
         if fault.kind in due or (fault.kind in constraints.required and is_repetition(fault)):
             fitting.append(replace(fault, is_required=True))
             due.discard(fault.kind)
-        elif fault.seconds <= remaining_s:
+        elif (later_s := ends_s(busy_s, [fault]))[fault.lane] <= constraints.seconds:
             fitting.append(fault)
-            remaining_s -= fault.seconds
+            busy_s = later_s
         else:
             untested += [_without_time(application, test, constraints) for test in fault.tests]
-    return Plan(fitting, untested)
+    return Plan(fitting, untested, constraints.busy_s)
+
+
+def _lane(test: PlannedTest, constraints: Constraints) -> Lane:
+    """A prerequisite may serve any lane."""
+    if hits_nodes(test.kind) or test.kind is Stage.RESTARTED or test in constraints.exclusive:
+        return frozenset()
+    return next((lane for lane in constraints.lanes if test.service in lane), frozenset())
 
 
 def _without_time(application: Application, test: PlannedTest, constraints: Constraints) -> Untested:
@@ -102,7 +112,7 @@ def _options(
         elif application.clients and (omitted := measurable.unmeasurable(application, application.clients, test)):
             untested.append(omitted)
         elif permitted := [victim for victim in victims if Aim.of(test, victim) not in refused]:
-            options[test.kind, test.workload][test] = permitted
+            options[test.kind, test.workload, _lane(test, constraints)][test] = permitted
         else:
             untested.append(Untested(test, *refused[Aim.of(test, victims[0])]))
     # A refusal makes the run incomplete, which it must not do for a service that the policy allows to stay untested.

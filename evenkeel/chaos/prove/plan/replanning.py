@@ -9,8 +9,8 @@ from evenkeel.base.result.plan import Omission, PlannedTest, Tested
 from evenkeel.base.timing import clock
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.prove.plan import experiments
-from evenkeel.chaos.prove.plan.model import Aim, Application, FaultKind, Plan, PlannedFault, hits_nodes
+from evenkeel.chaos.prove.plan import experiments, lanes
+from evenkeel.chaos.prove.plan.model import Aim, Application, FaultKind, Lane, Plan, PlannedFault, hits_nodes
 from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
 from evenkeel.chaos.prove.plan.urgency import current_results
 
@@ -41,6 +41,10 @@ class Replanner:
         self._rights_advice = rights_advice
         self._unhealthy = {NODES}  # no dry run waits for these services again, nor for nodes that were never healthy
         self._alone: set[PlannedTest] = set()
+        self.lanes: Sequence[Lane] = ()
+        self.exclusive: Collection[PlannedTest] = ()
+        self.max_faults = lanes.MAX_LANES
+        self._have_pods_moved = False
         self._slowdowns: dict[FaultKind, float] = {}
         self._dry_runs: dict[tuple[Aim, ...], runner.DryRun] = {}
 
@@ -52,19 +56,22 @@ class Replanner:
         self,
         application: Application,
         tests: Collection[PlannedTest],
-        checked: int | None = None,
         first: Collection[PlannedTest] = (),
+        running: Sequence[lanes.Running] | None = None,
     ) -> Plan:
         """Return a plan for `tests`, in which the faults of the tests in `first` come first. This only reads.
 
-        The first `checked` faults, or all faults if it is None, get a dry run. If a dry run is refused, the plan is
-        made again without the refused victims.
+        All faults of the first plan get a dry run. Later plans have the faults that are `running`, and check only the
+        one that may start next. If a dry run is refused, the plan is made again without the refused victims.
 
         Raises:
             ClusterError: The cluster can't be read.
         """
-        if checked is None:
+        if running is None:
             self._exclude_unavailable_scenarios(application, tests)
+        under_way = {test for other in running or () for test in other.fault.tests}
+        tests = [test for test in tests if test not in under_way]
+        checks_all = running is None
         results = current_results(application, self._earlier)
         while True:
             constraints = Constraints(
@@ -73,6 +80,9 @@ class Replanner:
                 refused=self._refused,
                 unavailable=self.unavailable,
                 alone=self._alone,
+                lanes=self.lanes,
+                exclusive=self.exclusive,
+                busy_s={other.fault.lane: other.remaining_s for other in running or ()},
                 first=first,
                 required=self._required,
                 due=self._due,
@@ -80,10 +90,16 @@ class Replanner:
                 results=results,
             )
             plan = make_plan(application, tests, constraints)
-            unchecked = [fault for fault in plan.faults[:checked] if tuple(fault.aims) not in self._dry_runs]
-            refused = next(
-                (fault for fault in plan.faults[:checked] if self.dry_run(application, fault).refusals), None
-            )
+            # A node that was refused because of its pods may be accepted by now. That is tried only when the nodes are
+            # next, so that the time left does not count such faults meanwhile.
+            if self._have_pods_moved and not running and all(fault.hits_nodes for fault in plan.faults[:1]):
+                self._refused = {aim: why for aim, why in self._refused.items() if not hits_nodes(aim.kind)}
+                self._have_pods_moved, checks_all = False, True
+                continue
+            upcoming = lanes.next_fault(application, plan.faults, running or (), self.max_faults)
+            checked = plan.faults if checks_all else list(filter(None, [upcoming]))
+            unchecked = [fault for fault in checked if tuple(fault.aims) not in self._dry_runs]
+            refused = next((fault for fault in checked if self.dry_run(application, fault).refusals), None)
             if refused is not None:
                 self._avoid(application, refused)
             # New dry runs take time. After any, the plan is made once more with the time that is left now.
@@ -156,6 +172,4 @@ class Replanner:
             slowdown = self._slowdowns.get(fault.kind, 1.0)
             self._slowdowns[fault.kind] = max(1.0, slowdown * seconds / fault.seconds)
         self._dry_runs.clear()
-        # Such a fault moves pods. A node that was refused because of its pods may now be accepted, so try it again.
-        if fault.scenario is not None:
-            self._refused = {aim: why for aim, why in self._refused.items() if not hits_nodes(aim.kind)}
+        self._have_pods_moved |= fault.scenario is not None

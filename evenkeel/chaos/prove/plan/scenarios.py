@@ -105,7 +105,6 @@ PROCEDURES: Mapping[Scenario | Stage, Procedure] = {
         hold_s=LOSS_S,
     ),
     Stage.PROCESS: Procedure(Hits.ITSELF, "process-kill", _KILL, _OF_PODS, restarts_container=True),
-    Stage.DNS: Procedure(Hits.ITSELF, "dns-failure", _HOLD, _OF_PODS, takes_away=DNS, hold_s=DNS_HOLD_S),
     Stage.AWAY_AT_START: Procedure(
         Hits.DEPENDENCY,
         "pod-kill",  # of the caller
@@ -115,6 +114,7 @@ PROCEDURES: Mapping[Scenario | Stage, Procedure] = {
         is_about_callers=True,
     ),
     Stage.SLOW: Procedure(Hits.CALL, "dependency-delay", _HOLD_UNDER_LOAD, _OF_CALLS, is_about_callers=True),
+    Stage.DNS: Procedure(Hits.ITSELF, "dns-failure", _HOLD, _OF_PODS, takes_away=DNS, hold_s=DNS_HOLD_S),
     Scenario.NODE: Procedure(Hits.NODES, "node-power-cut", _RECOVER, _OF_NODES),
     Scenario.ZONE: Procedure(Hits.NODES, "zone-outage", _RECOVER, _OF_NODES),
     Scenario.CONTROL_PLANE: Procedure(Hits.NODES, "master-power-cut", _RECOVER, _OF_NODES),
@@ -130,6 +130,7 @@ PROCEDURES: Mapping[Scenario | Stage, Procedure] = {
 }
 """The kinds of fault in the order of a plan. Simple ones come first, so that a weakness gets a simple test.
 
-A blackhole precedes the other faults on a dependency, because it shows which requests need the dependency. Faults on
-nodes come late. The first of them packs the pods onto the other nodes, so that each later one tests more pods.
+A blackhole precedes the other faults on a dependency, because it shows which requests need the dependency. A DNS
+failure follows a fault that replaces no pod, in which a service may be seen to look up no name. Faults on nodes come
+late. The first of them packs the pods onto the other nodes, so that each later one tests more pods.
 """

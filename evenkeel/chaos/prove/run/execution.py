@@ -59,6 +59,7 @@ from evenkeel.chaos.result import checked
 from evenkeel.kube.clusters.cluster import ClusterError
 
 BASELINE_TIMEOUT_S = 20.0
+CRASH_LOOP_RESTARTS = 2
 POLL_S = 0.2
 PAUSE_POLL_S = 0.5
 NOT_BACK = "the prerequisite was not Ready again after its restart; run with --keep, and read its logs"
@@ -100,6 +101,7 @@ class Executor:
     traffic: PlanTraffic
     repairer: Repairer
     output: OutputReader | None = None
+    on_rollback: Callable[[], None] = lambda: None
 
     def run(
         self,
@@ -136,8 +138,9 @@ class Executor:
             application = replace(application, failing=frozenset(self.repairer.broken))
             kills_before = self._liveness_kills(application)
             if self.output:
-                self.output.note_baseline(application)
+                self.output.note_baseline(application, fault)
             performed = self._perform(application, fault, settings, remaining_s)
+            self.on_rollback()
             blocks = list(map(performed.steps_of, performed.blocks))
             if self.repairer.was_interrupted():
                 return blocks, None
@@ -146,9 +149,9 @@ class Executor:
                 return blocks, None
             times = blocks[0].run.times
             healthy = min(times.healthy, clock.now())
-            self.watch(application, fault, times.injected, healthy, max(WATCH_S, watch_s))
-            requests = traffic.requests()
             lifted = min(block.run.times.rollback_started for block in blocks)
+            self.watch(application, fault, times.injected, healthy, max(WATCH_S, watch_s), lifted)
+            requests = traffic.requests()
             trial = Trial(
                 fault=fault,
                 injected=times.injected,
@@ -166,6 +169,7 @@ class Executor:
                 unused=performed.unused,
                 bursts=sorted(performed.bursts),
                 was_stopped=unaccepted_outage.has_stopped(blocks[0].run),
+                has_overlapped=traffic.has_overlapped,
                 cpu_wait=starvation.cpu_wait_since(blocks[0].run.cpu_usage, times.injected),
             )
         # Don't wait for Prometheus if a service still fails. If it recovered meanwhile, the repair would seem the cure.
@@ -246,9 +250,10 @@ class Executor:
         dropped, so that the next fault is not judged by them.
         """
         traffic = self.traffic
-        traffic.wait_until_steady({"", *application.services} - self.repairer.broken, BASELINE_TIMEOUT_S)
+        own = {"", *filter(traffic.owns, application.services)}
+        traffic.wait_until_steady(own - self.repairer.broken, BASELINE_TIMEOUT_S)
         requests = traffic.requests()
-        self.repairer.note_baseline(requests)
+        self.repairer.note_baseline(own, requests)
         names = {client.name for client in requests if client.is_steady}
         if long:
             progress.report(f"measuring the undisturbed application for {LONG_BASELINE_S:.0f} s")
@@ -435,7 +440,13 @@ class Executor:
         return ""
 
     def watch(
-        self, application: Application, fault: PlannedFault, injected: float, healthy: float, watch_s: float
+        self,
+        application: Application,
+        fault: PlannedFault,
+        injected: float,
+        healthy: float,
+        watch_s: float,
+        lifted: float = inf,
     ) -> None:
         """Watch for `watch_s` seconds after the cluster became healthy, and then until requests succeed or time out.
 
@@ -444,7 +455,9 @@ class Executor:
         """
         progress.report("watching for late damage")
         clock.sleep(max(0.0, healthy + watch_s - clock.now()))
-        awaited = self._expected_to_recover(application, fault)
+        # The wait for health has given a pod in a crash loop its time.
+        looping = {name for pod in self.traffic.pods() if _is_in_crash_loop(pod, lifted) for name in pod.services}
+        awaited = self._expected_to_recover(application, fault).difference(*map(application.callers_of, looping))
         self.traffic.wait_until_steady(awaited, healthy + RESPOND_WITHIN_S - clock.now(), since=healthy)
         self.traffic.wait_until_certain(awaited, RESPOND_WITHIN_S)
         services_of_started_pods = (
@@ -469,6 +482,12 @@ def _taking_readings(block: Block) -> Iterator[None]:
         with block.step():
             run.objectives = own_traffic.read_objectives(objectives, run.times.injected, clock.now())
     block.attempt(run.read_cpu_usage)
+
+
+def _is_in_crash_loop(pod: pod_lives.PodLife, lifted: float) -> bool:
+    """Return whether the pod has not been Ready since the rollback, although it has been restarted several times."""
+    restarts = sum(at > lifted for at in pod.restarts)
+    return restarts >= CRASH_LOOP_RESTARTS and pod.deleted == inf and not any(at > lifted for at in pod.ready)
 
 
 def _may_reach(application: Application, requests: Requests, service: str) -> bool:

@@ -27,36 +27,37 @@ class LateDamage:
     When the fault is repeated, the run watches for as long as the damage took to appear the first time.
     """
 
-    def __init__(self, repairer: Repairer) -> None:
-        self._repairer = repairer
+    def __init__(self) -> None:
         self._latest: dict[str, _Disturbance] = {}
         self._is_overloaded = False
-        self._bystanders: set[str] = set()  # those that began to fail with the latest fault, and their callers
+        self._bystanders: set[str] = set()  # those that began to fail with a fault, and their callers
 
     def note(self, application: Application, trial: Trial, experiment: int) -> None:
         """Remember which services a trial has disturbed."""
         self._is_overloaded = bool(control_group.overload(trial, application))
         suspects = (occurrence.weakness.service for occurrence in control_group.bystanders(trial, application))
-        self._bystanders = {caller for name in suspects for caller in application.callers_of(name)}
+        self._bystanders |= {caller for name in suspects for caller in application.callers_of(name)}
         for victim in trial.fault.victims:
             for service in application.affected(trial.fault, victim):
                 test = trial.fault.test_for(victim, service)
                 self._latest[service] = _Disturbance(test, experiment, trial.healthy)
 
-    def occurrences(self, application: Application) -> Iterator[Occurrence]:
+    def occurrences(self, application: Application, repairer: Repairer) -> Iterator[Occurrence]:
         """Restart the services that had recovered and keep failing now, and yield a weakness for each.
 
         After an overload nothing is done, because healthy services fail too and a restart adds load.
         """
-        traffic = self._repairer.traffic
-        failing = (traffic.failing() - self._repairer.broken) & {*self._latest, *self._bystanders}
+        traffic = repairer.traffic
+        disturbed = set(filter(traffic.owns, (*self._latest, *self._bystanders)))
+        self._bystanders -= disturbed
+        failing = (traffic.failing() - repairer.broken) & disturbed
         if self._is_overloaded or not failing:
             return
         traffic.wait_until_steady(failing, CURE_TIMEOUT_S)
         requests = {
             client.service: client for client in traffic.requests() if client.service in failing and client.is_failing
         }
-        for service, has_helped in self._repairer.restart(application, requests).items():
+        for service, has_helped in repairer.restart(application, requests).items():
             if service not in self._latest:
                 continue  # it has failed as a bystander of the latest fault
             test, experiment, healthy = self._latest[service]

@@ -12,25 +12,27 @@ from evenkeel.base.timing import clock
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history import pod_output
 from evenkeel.chaos.prove.judge.trial import Trial
-from evenkeel.chaos.prove.plan.model import Application, Service
+from evenkeel.chaos.prove.plan.model import Application, PlannedFault, Service
 from evenkeel.kube.clusters.cluster import ClusterError
 
 MAX_PODS = 3  # of a service, whose logs are read
 
 
 class OutputReader:
-    def __init__(self, context: ExperimentContext) -> None:
+    """For one fault. All readers of a run share the `usual_shapes` of each service's log lines."""
+
+    def __init__(self, context: ExperimentContext, usual_shapes: dict[str, set[str]]) -> None:
         self._context = context
-        self._usual_shapes: dict[str, set[str]] = {}
+        self._usual_shapes = usual_shapes
         self._warnings: Counter[tuple[str, str]] = Counter()
 
-    def note_baseline(self, application: Application) -> None:
-        """Record the existing warning Events, and each service's usual log lines. Call this before each fault.
+    def note_baseline(self, application: Application, fault: PlannedFault) -> None:
+        """Record the existing warning Events, and the usual log lines of the services that the fault affects.
 
         The usual lines of a service are learned only once, because later logs contain lines that faults have caused.
         """
         self._warnings = pod_output.warnings(self._context.rest, application.namespaces)
-        for name in application.services.keys() - self._usual_shapes.keys():
+        for name in application.affected(fault).difference(self._usual_shapes):
             self._usual_shapes[name] = set(pod_output.lines_by_shape(self._logs(application.services[name], {})))
 
     def read(self, application: Application, trial: Trial) -> dict[str, list[str]]:

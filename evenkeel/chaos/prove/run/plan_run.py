@@ -1,14 +1,14 @@
-"""Runs the faults of a plan one after the other, and plans the rest again with what each has shown.
+"""Runs the faults of a plan, and plans the rest again with what each has shown.
 
-Late damage is a failure that shows only after a service seemed to have
-recovered.
+The main thread chooses each fault. It runs one without a lane itself, and the others in the background.
 """
 
 from __future__ import annotations
 
 import dataclasses
 import logging
-from collections.abc import Callable, Collection, Iterable, Sequence
+import threading
+from collections.abc import Callable, Collection, Sequence
 from functools import partial
 from math import inf
 from pathlib import Path
@@ -20,9 +20,7 @@ from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.base import progress
 from evenkeel.base.result.dependencies import Observations
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.plan import Omission, PlannedTest, Stage, Untested, Weakness
-from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.functions.journeys import JourneyError
@@ -41,19 +39,24 @@ from evenkeel.chaos.history.history import History
 from evenkeel.chaos.history.sample import SamplesError
 from evenkeel.chaos.prove.judge import fault_history, reproducers
 from evenkeel.chaos.prove.judge.confirmation import Weaknesses
-from evenkeel.chaos.prove.judge.fault_history import CALLER_KIND
 from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.chaos.prove.judge.services import results as service_results
 from evenkeel.chaos.prove.judge.trial import Occurrence
-from evenkeel.chaos.prove.plan import durations, estimation
-from evenkeel.chaos.prove.plan.dependency_observation import observe_cluster, single_process_services, unknown_calls
-from evenkeel.chaos.prove.plan.model import Application, Plan, PlannedFault
+from evenkeel.chaos.prove.plan import durations, estimation, lanes
+from evenkeel.chaos.prove.plan.dependency_observation import (
+    observe_cluster,
+    shows_all_calls,
+    single_process_services,
+    unknown_calls,
+)
+from evenkeel.chaos.prove.plan.model import Application, Lane, Plan, PlannedFault
 from evenkeel.chaos.prove.plan.next_step import End, Watch, next_step, reason_to_abort
 from evenkeel.chaos.prove.plan.replanning import Replanner
 from evenkeel.chaos.prove.plan.scenarios import PROCEDURES
 from evenkeel.chaos.prove.plan.scope import Scope, rights_advice, unrequested
 from evenkeel.chaos.prove.plan.urgency import current_results
-from evenkeel.chaos.prove.run import health, peak_load, recording
+from evenkeel.chaos.prove.run import health, lookups, outcome, peak_load, recording
+from evenkeel.chaos.prove.run.background import Background, Job
 from evenkeel.chaos.prove.run.execution import Executor, UnmeasuredError
 from evenkeel.chaos.prove.run.late_damage import LAST_WATCH_S, LateDamage
 from evenkeel.chaos.prove.run.output import OutputReader
@@ -68,7 +71,8 @@ from evenkeel.chaos.safety.preflight import RefusedError
 from evenkeel.chaos.safety.state import StateError
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.networking import Service
-from evenkeel.kube.snapshot.snapshot import Snapshot
+from evenkeel.kube.objects.policy import ResourceQuota
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.kube.snapshot.usage import RecordedUsage
 from evenkeel.prometheus import cpu_usage
 from evenkeel.report.plan import describe_fault
@@ -131,9 +135,17 @@ class PlanRun:
         self._replanner.unavailable.update([*scope.untestable.items(), *unrequested(settings, scope).items()])
         self._traffic = PlanTraffic(settings, self.estimates.application)
         self._repairer = Repairer(settings, self._traffic, lambda: self._replanner.remaining_s > 0)
-        output = OutputReader(self._traffic.context)
-        self._executor = Executor(self._traffic, self._repairer, output)
-        self._late_damage = LateDamage(self._repairer)
+        self._usual_shapes: dict[str, set[str]] = {}
+        self._late_damage = LateDamage()
+        self._lookups = lookups.Lookups(self._traffic.context)
+        self._lanes: Sequence[Lane] = ()
+        self._background = Background()
+        self._lock = threading.RLock()  # of the findings, the estimates and the plan
+        self._on_result: FaultCallback = lambda _: None
+        self.started = 0  # how many faults have been announced
+        self._is_stale = False
+        self._unhealthy: list[str] = []
+        self._abort_reason = ""
 
     @property
     def application(self) -> Application:
@@ -169,7 +181,7 @@ class PlanRun:
     @property
     def problems(self) -> list[str]:
         """What the run has left broken."""
-        unrelated = {*self._degraded, *(self._repairer.broken_before or ())}
+        unrelated = {*self._degraded, *(name for name, was in dict(self._repairer.broken_before).items() if was)}
         broken = sorted(filter(None, (self._repairer.broken - unrelated) | self._traffic.given_up))
         errors = dict.fromkeys(self._repairer.problems)
         if broken and any(result.starvation for result in self.findings.experiments[-1:]):
@@ -203,6 +215,7 @@ class PlanRun:
                     self._single_process = single_process_services(self.settings, self.estimates.application)
                 if any(PROCEDURES[kind].has_burst for kind in kinds):
                     self._traffic.try_bursts()
+            self._lanes = self._replanner.lanes = self._find_lanes()
         self.plan = self._replanner.plan(self.application, self._pending())
 
     def check_probe_pods(self) -> str:
@@ -221,69 +234,122 @@ class PlanRun:
 
     def run_faults(self, was_interrupted: Callable[[], bool], on_start: FaultCallback, on_result: FaultCallback) -> str:
         """Run the planned faults until the run ends. Return the reason if it ends early, or else an empty string."""
-        self._repairer.was_interrupted = was_interrupted
+        self._repairer.was_interrupted = lambda: was_interrupted() or self._background.is_interrupted
         rollouts = (fault for fault in self.plan.faults if fault.kind is Scenario.ROLLOUT)
         self._repairer.rolled_out = {victim for fault in rollouts for victim in fault.victims}
-        unhealthy: list[str] = []
+        self._on_result = on_result
+        cause = "the end of the run"
+        try:
+            return self._run_steps(was_interrupted, on_start)
+        except KeyboardInterrupt as error:
+            cause = str(error) or cause
+            raise
+        finally:
+            self._background.close(cause)
+
+    def _run_steps(self, was_interrupted: Callable[[], bool], on_start: FaultCallback) -> str:
         has_watched = False
         while not was_interrupted():
-            step = next_step(self.plan, self.findings.experiments, unhealthy, has_watched=has_watched)
+            with self._lock:
+                step = self._next_step(has_watched=has_watched)
+                if isinstance(step, PlannedFault):
+                    self.started += 1
+                    on_start(step)
             has_watched = isinstance(step, Watch)
-            if isinstance(step, End):
-                if self.findings.experiments:
-                    self._repairer.note_end()
-                return step.reason
-            if isinstance(step, Watch):
-                self._watch_last_fault()
-            elif self._try_fault(step, on_start, on_result) and not was_interrupted():
-                if reason := reason_to_abort(self.findings.experiments, is_namespace=bool(self.scope.namespaces)):
-                    return reason
-                self._suspect_late_damage()
-                if not (unhealthy := self._health_problems(step)):
-                    self._plan_again(step)
+            match step:
+                case PlannedFault() if step.lane:
+                    self._background.start(step, partial(self._test, number=self.started))
+                case PlannedFault():
+                    self._test(Job(step), self.started)
+                case Watch():
+                    self._watch_last_fault()
+                case End():
+                    if self.findings.experiments and not self._abort_reason:
+                        self._repairer.note_end()
+                    return step.reason
+                case None:
+                    self._background.wait()
         return ""
 
-    def _try_fault(self, fault: PlannedFault, on_start: FaultCallback, on_result: FaultCallback) -> bool:
-        on_start(fault)
-        try:
-            self._run_fault(fault)
-        except UnmeasuredError as error:
-            progress.record(f"this fault is planned again without some of its targets: {error}")
-            for test in self._pending():
-                if test in error.tests:
-                    self.findings.give_up(test, str(error))
-            self._plan_again(fault)
+    def _next_step(self, *, has_watched: bool) -> PlannedFault | Watch | End | None:
+        """Return None if a fault of some lane must end first."""
+        running = self._background.running
+        if self._abort_reason:
+            return None if running else End(self._abort_reason)
+        if self.started and not self._unhealthy:
+            self._plan_again(running)
+        if not running:
+            return next_step(self.plan, self.findings.experiments, self._unhealthy, has_watched=has_watched)
+        upcoming = lanes.next_fault(self.application, self.plan.faults, running, self._replanner.max_faults)
+        return None if self._unhealthy else upcoming
+
+    def _test(self, job: Job, number: int) -> None:
+        """Run a fault unless it has become pointless, and then look for late damage and wait for health."""
+        with self._traffic.view(job.fault.lane, job.overlapping) as traffic:
+            repairer = self._repairer.of(traffic)
+            try:
+                if self._suspect_late_damage(repairer) or self._skip_without_lookups(job.fault, traffic):
+                    return
+                self._run_fault(job, repairer, number)
+            except UnmeasuredError as error:
+                progress.record(f"fault {number} is planned again without some of its targets: {error}")
+                with self._lock:
+                    for test in self._pending():
+                        if test in error.tests:
+                            self.findings.give_up(test, str(error))
+                return
+            if not (self._abort_reason or repairer.was_interrupted()):
+                self._suspect_late_damage(repairer)
+                self._unhealthy += self._health_problems(job.fault)
+
+    def _skip_without_lookups(self, fault: PlannedFault, traffic: PlanTraffic) -> bool:
+        """Return whether some victims of a DNS failure need none, as counted since an earlier fault."""
+        with self._lock:
+            application = self.application
+            awaiting = {test.service for test in self._pending() if test.kind is Stage.DNS}
+        if fault.kind is Stage.SLOW:
+            self._lookups.read(application, list(filter(traffic.owns, awaiting)))
+        if fault.kind is not Stage.DNS or not (unaffected := self._lookups.without_any(application, fault.victims)):
             return False
-        on_result(fault)
+        names = ", ".join(sorted(name.removeprefix(self.scope.prefix) for name in unaffected))
+        progress.record(f"no DNS failure for {names}: {lookups.NO_LOOKUP}")
+        with self._lock:
+            for test in (test for test in fault.tests if test.service in unaffected):
+                self.findings.unmeasured[test] = Untested(test, Omission.UNSUPPORTED, lookups.NO_LOOKUP)
         return True
 
     def _watch_last_fault(self) -> None:
         progress.report(f"watching for late damage, for {LAST_WATCH_S:.0f} s")
         clock.sleep(max(0.0, min(LAST_WATCH_S, self._replanner.remaining_s)))
-        if self._suspect_late_damage() and self._latest:
-            self._plan_again(self._latest.section.fault)
+        self._suspect_late_damage(self._repairer)
 
-    def _suspect_late_damage(self) -> bool:
+    def _suspect_late_damage(self, repairer: Repairer) -> bool:
         """Restart and suspect each service that recovered from a fault and broke later. Return True if any did.
 
         Services that somebody else has broken are excluded first. The occurrences are also added to the saved history
         of the latest fault, so that a replay finds them.
         """
-        self._set_aside_degraded(self._changed_by_others())
-        self._traffic.ignored.update(self._degraded)
-        late = list(self._late_damage.occurrences(self.application))
-        self.findings.suspect(self.application, late)
-        if late and self._latest and (file := self.findings.experiments[-1].history):
-            without_calls = [dataclasses.replace(occurrence, requests=None) for occurrence in late]
-            section = self._latest.section
-            self._latest = replace(self._latest, section=replace(section, late=[*section.late, *without_calls]))
-            history_file.save(self._latest, Path(self.settings.run_directory, file))
-        return bool(late)
+        with self._lock:
+            if self._latest is None:
+                return False
+            self._set_aside_degraded(self._changed_by_others(repairer.traffic))
+            self._traffic.ignored.update(self._degraded)
+            application = self.application
+        if not (late := list(self._late_damage.occurrences(application, repairer))):
+            return False
+        with self._lock:
+            self.findings.suspect(application, late)
+            if file := self.findings.experiments[-1].history:
+                without_calls = [dataclasses.replace(occurrence, requests=None) for occurrence in late]
+                section = self._latest.section
+                self._latest = replace(self._latest, section=replace(section, late=[*section.late, *without_calls]))
+                history_file.save(self._latest, Path(self.settings.run_directory, file))
+        return True
 
-    def _changed_by_others(self) -> set[str]:
+    def _changed_by_others(self, traffic: PlanTraffic) -> set[str]:
         """Return the services whose unready pods have all appeared while no fault was disturbing them."""
         maybe_damaged = set(self._repairer.restarted)
-        for pod in self._traffic.pods():
+        for pod in traffic.pods():
             if pod.is_ready or pod.deleted < inf:
                 continue
             for name in pod.services:
@@ -291,7 +357,7 @@ class PlanRun:
                 has_broken_down = pod.created == -inf and bool(pod.ready)  # perhaps through an unknown dependency
                 if was_hit or has_broken_down:
                     maybe_damaged.add(name)
-        return self._traffic.unready() - maybe_damaged
+        return set(filter(traffic.owns, traffic.unready())) - maybe_damaged
 
     def _set_aside_degraded(self, names: Collection[str]) -> None:
         if apps := self._apps(names):
@@ -306,8 +372,9 @@ class PlanRun:
         return {name: service.apps for name, service in services if name in names and not service.unsupported_reason}
 
     def _health_problems(self, fault: PlannedFault) -> list[str]:
-        apps = self._apps(self._blast_radius(fault) - self._repairer.broken)
-        timeout_s = HEALTH_TIMEOUT_S + durations.slowest_start_s(self.application, apps)
+        with self._lock:
+            apps = self._apps(self._blast_radius(fault) - self._repairer.broken)
+            timeout_s = HEALTH_TIMEOUT_S + durations.slowest_start_s(self.application, apps)
         awaited = [app for own in apps.values() for app in own]
         return health.problems(self.settings, awaited, timeout_s, only_pods=not fault.hits_nodes)
 
@@ -315,19 +382,36 @@ class PlanRun:
         application = self.application
         return set(application.services) if fault.hits_nodes else application.affected(fault)
 
-    def _plan_again(self, latest: PlannedFault) -> None:
-        """Make a new plan for the pending tests after the fault `latest`.
+    def _plan_again(self, running: Sequence[lanes.Running]) -> None:
+        """Make a new plan for the pending tests.
 
-        The cluster is estimated again only after a blackhole or a fault on nodes, and before a fault on nodes. Other
-        faults change little except the placement of pods, which matters only to faults on nodes.
+        The cluster is estimated again only while no fault runs: after a blackhole or a fault on nodes, and before a
+        fault on nodes. Other faults change little except the placement of pods, which matters only to faults on nodes.
         """
-        self._replanner.separate(self.findings.weaknesses.alone)
-        is_stale = latest.kind is Stage.BLACKHOLE or latest.hits_nodes
+        replanner, findings = self._replanner, self.findings
+        replanner.separate(findings.weaknesses.alone)
+        replanner.lanes = self._lanes if self._traffic.allows(self._lanes) else ()
+        replanner.exclusive = findings.exclusive
+        replanner.max_faults = max(1, lanes.MAX_LANES >> findings.overloads)
+        is_stale = self._is_stale and not running
         if not is_stale:
-            self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.weaknesses.suspected)
-        if is_stale or (self.plan.faults and self.plan.faults[0].hits_nodes):
-            self.estimates = self._estimate()
-            self.plan = self._replanner.plan(self.application, self._pending(), 1, self.findings.weaknesses.suspected)
+            self.plan = replanner.plan(self.application, self._pending(), findings.weaknesses.suspected, running)
+        if is_stale or (not running and self.plan.faults and self.plan.faults[0].hits_nodes):
+            self.estimates, self._is_stale = self._estimate(), False
+            self.plan = replanner.plan(self.application, self._pending(), findings.weaknesses.suspected, running)
+
+    def _find_lanes(self) -> list[Lane]:
+        """There are none unless all calls are known. Nor under a quota, which each fault checks only for itself."""
+        declared, snapshot = self.settings.load_profile().dependencies, self.estimates.snapshot
+        if self.observations is None or not shows_all_calls(self.estimates.application, self.observations, declared):
+            return []
+        try:
+            if any(snapshot.list_in_namespace(ResourceQuota, name) for name in self.estimates.application.namespaces):
+                return []
+        except Unreadable:
+            return []
+        found = lanes.divide(self.application, self._pending())
+        return found if self._traffic.allows(found) else []
 
     def untested(self, stop_reason: str) -> list[Untested]:
         """Return the tests that have no result, each with the reason.
@@ -380,23 +464,24 @@ class PlanRun:
     def _pending(self) -> Collection[PlannedTest]:
         return self.findings.pending(self.scope.tests(self.application))
 
-    def _run_fault(self, fault: PlannedFault) -> None:
-        """Run one fault, judge it, save its history, and update the findings and the timing estimates.
+    def _run_fault(self, job: Job, repairer: Repairer, number: int) -> None:
+        """Run one fault, judge it, and save its history.
 
         If the fault is a repetition that should confirm suspected weaknesses, it is held and watched for as long as
-        those need to show again. Only the duration of a passing fault that is no repetition corrects the estimates of
-        the plan.
+        those need to show again, and no wait is cut short for damage that is known.
         """
-        application = self.application.about(fault.workload)
+        fault = job.fault
+        with self._lock:
+            application = self.application.about(fault.workload)
+            suspicions = self.findings.weaknesses.suspected
+            suspected = [occurrence for test in fault.tests for occurrence in suspicions.get(test, ())]
         offered = peak_load.offer(self.estimates, fault, self.settings)
-        suspected = [
-            occurrence for test in fault.tests for occurrence in self.findings.weaknesses.suspected.get(test, ())
-        ]
         hold_s = min(max((occurrence.hold_s for occurrence in suspected), default=0.0), self._replanner.remaining_s)
         fault = dataclasses.replace(fault, recovery_s=max(fault.recovery_s, hold_s))
         started = clock.now()
-        blocks, trial = self._executor.run(
-            application,
+        output = OutputReader(self._traffic.context, self._usual_shapes)
+        blocks, trial = Executor(repairer.traffic, repairer, output, job.note_rollback).run(
+            application.without_violations() if suspected else application,
             fault,
             offered.settings,
             remaining_s=inf if fault.is_required else self._replanner.remaining_s,
@@ -405,10 +490,24 @@ class PlanRun:
         )
         notes = list(peak_load.checks(offered, blocks[0].history.experiment))
         history = fault_history.of_fault(application, fault, [block.history for block in blocks], trial, notes)
-        history = self._latest = history_file.keep(history, self.settings.run_directory, blocks[0].run.id)
+        history = history_file.keep(history, self.settings.run_directory, blocks[0].run.id)
+        with self._lock:
+            result = self._add(history, number)
+            is_typical = result.verdict == PASS and not suspected and not (trial and trial.restarted)
+            self._replanner.learn_from(fault, clock.now() - started if is_typical else None)
+            if fault.is_required:
+                self._replanner.credit(fault, clock.now() - started)
+            self._on_result(fault)
+        grafana.annotate_and_report(self.settings, result)
+
+    def _add(self, history: History, number: int) -> Result:
+        """Add what a fault has shown to the findings and to the timing of the services, and return its result."""
+        self._latest = history
+        application, fault = history.section.application, history.section.fault
         shown, trial = fault_history.judged(history, history.policy)
         if shown.record.injected:
             self._disturbed_until |= dict.fromkeys(self._blast_radius(fault), clock.now())
+        self._is_stale |= fault.kind is Stage.BLACKHOLE or fault.hits_nodes
         confirmed_before = len(self.findings.weaknesses.confirmed)
         self.findings.add(application, fault, shown, trial)
         results = self.findings.experiments
@@ -416,54 +515,14 @@ class PlanRun:
             self._start_s |= trial.start_times()
             self._stop_s |= trial.stop_times()
             self._late_damage.note(application, trial, len(results) - 1)
-        is_typical = results[-1].verdict == PASS and not suspected
-        self._replanner.learn_from(fault, clock.now() - started if is_typical else None)
-        if fault.is_required:
-            self._replanner.credit(fault, clock.now() - started)
-        if trial is not None:
-            logger.info("fault %d: processes waited for a CPU %.0f%% of the time", len(results), 100 * trial.cpu_wait)
-        outcome = shorten(self._outcome(fault, results, confirmed_before), REASON_WIDTH, placeholder=" …")
-        progress.record(f"fault {len(results)}: {outcome}")
-        grafana.annotate_and_report(self.settings, results[-1])
-
-    def _outcome(self, fault: PlannedFault, results: Sequence[Result], known: int) -> str:
-        """Describe the result of the latest fault for the progress output.
-
-        `known` is the number of weaknesses that were confirmed before this fault.
-        """
-        confirmed = self.findings.weaknesses.confirmed
-
-        def name(weakness: Weakness) -> str:
-            return f"{weakness.kind} in {weakness.service.removeprefix(self.scope.prefix)}"
-
-        def shown_now(weaknesses: Iterable[Weakness]) -> str:
-            shown = (weakness for weakness in weaknesses if len(results) - 1 in weakness.experiments)
-            own = (weakness for weakness in shown if not self.findings.weaknesses.is_explained(weakness, by=confirmed))
-            return ", ".join(dict.fromkeys(map(name, own)))  # a shared fault has a suspicion for each victim
-
-        suspected = (
-            occurrence.weakness
-            for occurrences in self.findings.weaknesses.suspected.values()
-            for occurrence in occurrences
-        )
-        new, earlier = confirmed[known:], confirmed[:known]
-        shown = {
-            "confirmed": shown_now(weakness for weakness in new if not weakness.is_advice),
-            "withdrawn": ", ".join(name(old) for old in earlier if self.findings.weaknesses.is_explained(old, by=new)),
-            "advice": shown_now(weakness for weakness in new if weakness.is_advice),
-            "to be repeated": shown_now(suspected),
-            "seen again": shown_now(earlier),
-        }
-        if any(shown.values()):
-            return "; ".join(f"{state}: {names}" for state, names in shown.items() if names)
-        if results[-1].verdict is not PASS:
-            return f"{results[-1].verdict}: {bare_reason(results[-1])}"
-        omitted = [self.findings.unmeasured[test] for test in fault.tests if test in self.findings.unmeasured]
-        if omitted:
-            return f"not tested: {omitted[0].test}: {omitted[0].reason}"
-        own = (request for request in results[-1].targets if request.kind in ("app", CALLER_KIND, TRAFFIC_KIND))
-        outage_s = max((request.affected_s for request in own), default=0.0)
-        return f"no weakness, but requests failed for {outage_s:.1f} s" if outage_s else PASS
+            logger.info("fault %d: processes waited for a CPU %.0f%% of the time", number, 100 * trial.cpu_wait)
+        text = outcome.describe(self.findings, fault, results, confirmed_before, self.scope.prefix)
+        progress.record(f"fault {number}: {shorten(text, REASON_WIDTH, placeholder=' …')}")
+        if not (self._abort_reason or self._repairer.was_interrupted()):
+            self._abort_reason = reason_to_abort(results, is_namespace=bool(self.scope.namespaces))
+        if self._abort_reason and results[-1].stop_reason:
+            self._background.interrupt("the stop condition of another fault")
+        return results[-1]
 
     def _complete(self, application: Application, occurrence: Occurrence) -> Weakness:
         weakness, application = occurrence.weakness, application.about(occurrence.test.workload)

@@ -29,6 +29,7 @@ CURE_TIMEOUT_S = 20.0
 # A sample of new work is large enough to expect this many losses. It then has none by chance in under 1% of all cases.
 EXPECTED_LOSSES = 5
 LOST_BY_RESTART = "a healthy service had to be restarted, which may itself have lost the work"
+KNOWN_LOSS = "the service is known to lose work, so late work was not awaited; fix that first"
 STALLED = "none has been done since an earlier fault"
 
 
@@ -37,7 +38,7 @@ class Repairer:
     """Tracks the broken services and journeys, and restarts services to cure them.
 
     Pods are deleted gracefully, and one at a time for each workload. A healthy service is tried as a cure only if the
-    plan includes a rollout of that service anyway.
+    plan includes a rollout of that service anyway. The repairers of all lanes share their collections.
     """
 
     settings: Settings
@@ -46,32 +47,47 @@ class Repairer:
     was_interrupted: Callable[[], bool] = lambda: False
     rolled_out: Collection[str] = ()  # the plan replaces their pods anyway, so they may be restarted while healthy
     broken: set[str] = field(default_factory=set)  # the services that nothing could cure, so that nobody waits for them
-    broken_before: set[str] | None = None  # those of them that have failed since before the first fault
+    broken_before: dict[str, bool] = field(default_factory=dict)  # whether each has failed since before any fault
     stalled: set[str] = field(default_factory=set)  # the journeys whose work is not done any more
     restarted: set[str] = field(default_factory=set)
     cures: dict[str, str] = field(default_factory=dict)  # by journey, the service whose restart has cured it before
     problems: list[str] = field(default_factory=list)
-    undisturbed_since: float = -inf  # the next fault is not to blame for earlier work
+    _disturbed: dict[str, float] = field(default_factory=dict)  # by journey, until when
     _tried: set[str] = field(default_factory=set)  # the healthy services that were restarted after the latest fault
     _searched_in_vain: set[str] = field(default_factory=set)  # the journeys for which every restart was tried
     _no_correction: set[tuple[str, frozenset[str]]] = field(default_factory=set)  # restarts that fixed no work
 
-    def note_baseline(self, requests: Collection[Requests]) -> None:
+    def of(self, view: PlanTraffic) -> Repairer:
+        return replace(self, traffic=view, _tried=set())
+
+    @property
+    def undisturbed_since(self) -> float:
+        """The next fault is not to blame for earlier work."""
+        return max((self._disturbed.get(name, -inf) for name in self.traffic.journeys), default=-inf)
+
+    def _note_disturbance(self, until: float) -> None:
+        self._disturbed |= dict.fromkeys(self.traffic.journeys, max(until, self.undisturbed_since))
+
+    def note_baseline(self, services: Iterable[str], requests: Collection[Requests]) -> None:
+        """Find out which of the `services` are broken before a fault."""
         self._note_journeys(requests)
         failing = {client.service for client in requests if client.is_failing and not client.journey}
-        self.broken = failing | (self.broken & self.traffic.unready())
-        self.broken_before = self.broken & (self.broken if self.broken_before is None else self.broken_before)
+        failing |= self.broken & self.traffic.unready()
+        for name in services:
+            (self.broken.add if name in failing else self.broken.discard)(name)
+            self.broken_before[name] = name in failing and self.broken_before.get(name, True)
 
     def note_end(self) -> None:
         """Count as broken what keeps failing at the end of the run. A pod may just be starting."""
         self.traffic.wait_until_steady(self.traffic.failing() - self.broken, CURE_TIMEOUT_S)
-        self.broken = self.traffic.failing()
+        self.broken.clear()
+        self.broken |= self.traffic.failing()
         self._note_journeys(self.traffic.requests())
 
     def _note_journeys(self, requests: Iterable[Requests]) -> None:
-        self.traffic.given_up = {
-            client.name for client in requests if client.journey and client.is_failing
-        } | self.stalled
+        given_up = self.traffic.given_up
+        for client in (client for client in requests if client.journey):
+            (given_up.add if client.is_failing or client.name in self.stalled else given_up.discard)(client.name)
 
     def after(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
         """Restart what a fault has left broken, and check the journeys' work."""
@@ -87,8 +103,11 @@ class Repairer:
         cured_by = {service: name for name, services in restarts.items() for service in services}
         # A failing service that the fault should not have affected is not marked as broken. `LateDamage` looks at it
         # later.
-        self.broken = (self.broken - cured_by.keys()) | (traffic.failing() & affected)
-        incurable = sorted(name for name in self.broken if trial.restarted.get(name) is False)
+        self.broken.difference_update(cured_by)
+        self.broken |= traffic.failing() & affected
+        incurable = sorted(
+            name for name, has_helped in trial.restarted.items() if name in self.broken and not has_helped
+        )
         trial = replace(trial, cured_by=cured_by, incurable=incurable)
         return self._after_services(application, trial, is_overloaded=is_overloaded)
 
@@ -175,8 +194,15 @@ class Repairer:
         """
         # A stalled journey with known services needs no result, because those services get no more faults. If its
         # services are unknown, this fault may have hit them, so its work is reported as impossible to judge.
-        work = {name: Settlement(0, 0, STALLED) for name in self.stalled if not self.traffic.entries(name)}
-        work |= self.traffic.settle(until, {*self.stalled, *self.traffic.given_up})
+        traffic, skipped = self.traffic, {*self.stalled, *self.traffic.given_up}
+        work = {name: Settlement(0, 0, STALLED) for name in tuple(self.stalled) if not traffic.entries(name)}
+        # Damage that is confirmed already does not get the whole `redelivery_s` again.
+        loses_work = _is_known_to_lose_work(application, trial.fault)
+        known_cures = _known_cures(application, trial.fault)
+        hurried = {name for name in traffic.journeys if loses_work or self.cures.get(name) in known_cures} - skipped
+        checked_from = clock.now()
+        work |= traffic.settle(until, skipped | hurried)
+        work |= traffic.settle_again(hurried, until) if hurried else {}
         losing = {name: settlement for name, settlement in work.items() if settlement.lost and not settlement.problem}
         # To tell whether a journey still loses work, wait for so many new calls that `EXPECTED_LOSSES` would be lost.
         samples = {
@@ -184,17 +210,24 @@ class Repairer:
         }
         # Work from before this time is not checked after the next fault. The work of the new calls is checked, so that
         # the next fault has something stored that it can lose.
-        self.undisturbed_since = max(self.undisturbed_since, clock.now() if losing else trial.healthy)
+        self._note_disturbance(clock.now() if losing else trial.healthy)
 
         def stalled(journeys: Collection[str]) -> set[str]:
-            return self.traffic.stalled({name: samples[name] for name in journeys})
+            return traffic.stalled({name: samples[name] for name in journeys}, clock.now())
 
-        resumed, incurable = self._search_cure(application, trial, stalled(samples), stalled)
+        # The calls that were accepted while the earlier ones were checked are the first sample.
+        first_sample = traffic.stalled(samples, checked_from, hurried)
+        resumed, incurable = self._search_cure(application, trial, first_sample, stalled)
         self.stalled |= incurable
         # Work that seemed lost may only have been waiting for the restarted service, so check it again.
         if resumed:
             again = self.traffic.settle_again(resumed, until)
             work |= {name: again[name] for name in resumed if again[name].lost < work[name].lost}
+        if undecided := (hurried & losing.keys()) - resumed.keys():
+            if loses_work:
+                work |= {name: work[name]._replace(lost=0, problem=KNOWN_LOSS) for name in undecided}
+            else:  # this is not the known damage
+                work |= traffic.settle(until, set(traffic.journeys) - undecided)
         return work, resumed
 
     def _correct(self, application: Application, trial: Trial, losing: set[str], until: float) -> dict[str, str]:
@@ -290,8 +323,19 @@ class Repairer:
             self.problems.append(str(error))
             return False
         finally:
-            self.undisturbed_since = clock.now()
+            self._note_disturbance(clock.now())
         return not self.was_interrupted()
+
+
+def _is_known_to_lose_work(application: Application, fault: PlannedFault) -> bool:
+    """Return whether any work that the fault loses would be blamed on services that are confirmed to lose work."""
+    origins = [application.services[name] for victim in fault.victims for name in application.origins(fault, victim)]
+    return not fault.hits_nodes and all(Invariant.INTEGRITY in service.violates for service in origins)
+
+
+def _known_cures(application: Application, fault: PlannedFault) -> set[str]:
+    lasting = {Invariant.RECOVERY, Invariant.INTEGRITY}
+    return {name for name in _curable(application, fault) if application.services[name].violates & lasting}
 
 
 def _possible_cures(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import dataclasses
+import threading
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
@@ -33,7 +34,7 @@ from evenkeel.chaos.clients.probes import (
     startup,
 )
 from evenkeel.chaos.clients.probes.default_requests import WARM_UP_S
-from evenkeel.chaos.clients.probes.probes import HANG_S
+from evenkeel.chaos.clients.probes.probes import HANG_S, Probes, RequestHistory
 from evenkeel.chaos.clients.probes.served import Sent
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.clients.traffic.user_traffic import UserTraffic
@@ -45,7 +46,7 @@ from evenkeel.chaos.history.follower import Follower
 from evenkeel.chaos.history.pod_lives import PodLife, PodLives
 from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.prove.judge.trial import Requests
-from evenkeel.chaos.prove.plan.model import Application, Clients
+from evenkeel.chaos.prove.plan.model import Application, Clients, Lane
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.rest import Rest, resource_path
 
@@ -53,7 +54,24 @@ POLL_S = 0.5
 SAMPLE_TIMEOUT_S = 30.0
 NEW_CALLS = 2
 RECHECK_PATIENCE_S = 8.0
+MAX_READING_AGE_S = 0.2
 DNS = replace(routes.DNS_PROBE, name="cluster DNS", interval_s=service_requests.HEALTH_INTERVAL_S)
+
+
+class _LatestReading:
+    """The probes' calls, which all lanes and their stop conditions poll, and which take long to assemble."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._probes: Probes | None = None
+        self._read_at = -inf
+        self._requests: list[RequestHistory] = []
+
+    def of(self, sending: Probes) -> list[RequestHistory]:
+        with self._lock:
+            if sending is not self._probes or clock.now() > self._read_at + MAX_READING_AGE_S:
+                self._probes, self._requests, self._read_at = sending, sending.requests(), clock.now()
+            return self._requests
 
 
 class PlanTraffic:
@@ -75,7 +93,13 @@ class PlanTraffic:
         self.clients = self._expected_clients(application)
         self.responses: dict[str, ServiceResult] = {}  # by service, before any fault
         self._journeys = [Journey(reference, backoff=Backoff()) for reference in self._profile.journeys]
+        self._ports = {journey.name: journey.ports for journey in self._journeys}
         self._overlapping: list[Journey] = []
+        self._lane: Lane = frozenset()
+        self._hidden: Collection[str] = ()
+        self._since = -inf  # the earlier calls of the probes are forgotten
+        self._views: set[PlanTraffic] = set()
+        self._reading = _LatestReading()
         self._services_by_port: dict[int, str] = {}
         self._locust: UserTraffic | None = None
         self._stack = ExitStack()
@@ -99,8 +123,50 @@ class PlanTraffic:
             for name, service in application.services.items()
             if profile.accepts_untested(name, *service.aliases, *(ref.split()[-1] for ref in service.row.workloads))
         )
-        own = (profile.journeys, profile.objectives, settings.data_url, locustfile.configured(settings, profile))
-        return Clients(measured=probed, serving=probed, has_own=any(own), accepted=accepted)
+        has_own = bool(profile.journeys) or self._has_global_clients
+        return Clients(measured=probed, serving=probed, has_own=has_own, accepted=accepted)
+
+    @property
+    def _has_global_clients(self) -> bool:
+        """Whether the user has a client that can't be assigned to particular services."""
+        settings, profile = self._settings, self._profile
+        return any((profile.objectives, settings.data_url, locustfile.configured(settings, profile)))
+
+    def allows(self, lanes: Sequence[Lane]) -> bool:
+        """Return whether each client belongs to one of the lanes, and the probe pods need not be replaced."""
+        entries = [self.entries(journey.name) for journey in self._journeys]
+        have_lanes = all(known and any(known <= lane for lane in lanes) for known in entries)
+        return have_lanes and not (self._has_global_clients or self._probes.needs_restart(()))
+
+    @contextmanager
+    def view(self, lane: Lane, hidden: Collection[str]) -> Iterator[PlanTraffic]:
+        """Yield the traffic as the faults of one lane see it: with its own journeys, and without the `hidden` services.
+
+        The probes of other lanes serve as a control group, until these get a fault and are added to `hidden`.
+        """
+        if not lane:
+            yield self
+            return
+        view = copy.copy(self)
+        view._lane, view._hidden = lane, hidden
+        view._journeys = [journey for journey in self._journeys if self.entries(journey.name) <= lane]
+        view._overlapping = [journey for journey in self._overlapping if journey in view._journeys]
+        self._views.add(view)
+        try:
+            yield view
+        finally:
+            self._views.remove(view)
+
+    def owns(self, service: str) -> bool:
+        """Return whether the service may be awaited and repaired through this view."""
+        return not self._lane or service in self._lane
+
+    @property
+    def has_overlapped(self) -> bool:
+        return bool(self._hidden)
+
+    def _shows(self, service: str) -> bool:
+        return service not in self.ignored and service not in self._hidden
 
     def start(self) -> None:
         """Begin to follow the pods, to send requests and to run the journeys.
@@ -143,7 +209,7 @@ class PlanTraffic:
 
     def entries(self, name: str) -> frozenset[str]:
         """Return the services to which a journey connects. It is empty if a connection has led to an unknown place."""
-        ports = {port for journey in self._journeys if journey.name == name for port in tuple(journey.ports)}
+        ports = set(self._ports.get(name, ()))
         is_known = ports <= self._services_by_port.keys()
         return frozenset(self._services_by_port[port] for port in ports if is_known)
 
@@ -214,6 +280,8 @@ class PlanTraffic:
 
         If no other node can run a probe pod, only the probes from outside the cluster are sent.
         """
+        if self._lane:  # other lanes use the same pods
+            return
         relay.avoid(self.context.cluster, avoided)
         requests = [*self.probes, *([DNS] if routes.DNS in service_requests.allowed_routes(self._profile) else [])]
         if len(self._probes.requests()) == len(requests) and not self._probes.needs_restart(avoided):
@@ -269,15 +337,17 @@ class PlanTraffic:
             yield
 
     def requests(self) -> list[Requests]:
+        oldest = self._since - HANG_S
         found = [
             Requests(
                 series.probe.name,
-                series.history,
-                self._rows.get(series.probe.service, ""),
+                replace(series.history, calls=[call for call in series.history.calls if call.end >= oldest]),
+                service,
                 series.probe,
                 throttled=[sample.scheduled for sample in series.throttled],
             )
-            for series in self._probes.requests()
+            for series in self._reading.of(self._probes)
+            if self._shows(service := self._rows.get(series.probe.service, ""))
         ]
         found += [
             Requests(
@@ -292,16 +362,17 @@ class PlanTraffic:
         if self._locust is not None:
             history = self._locust.history(self._started)
             found += [Requests(name, replace(history, calls=calls)) for name, calls in by_name(history.calls).items()]
-        return [requests for requests in found if requests.service not in self.ignored]
+        return found
 
     def pods(self) -> list[PodLife]:
         with self._follower.lock:
-            return copy.deepcopy(list(self._lives.lives.values()))
+            lives = self._lives.lives.values()
+            return copy.deepcopy([pod for pod in lives if not any(name in self._hidden for name in pod.services)])
 
     def unready(self) -> set[str]:
         with self._follower.lock:
             waiting = (pod for pod in self._lives.lives.values() if not pod.is_ready and pod.deleted == inf)
-            return {service for pod in waiting for service in pod.services} - self.ignored
+            return {service for pod in waiting for service in pod.services if self._shows(service)}
 
     def is_unreachable(self, service: str) -> bool:
         sent = [requests for requests in self.requests() if requests.connects_to(service)]
@@ -373,18 +444,27 @@ class PlanTraffic:
                 problem = f"{work.lost} of its {work.accepted} checks don't hold without any fault; correct its check"
                 raise JourneyError(journey.reference, problem)
 
-    def stalled(self, samples: Mapping[str, int]) -> set[str]:
+    def stalled(self, samples: Mapping[str, int], since: float, hurried: Collection[str] = ()) -> set[str]:
         """Return the journeys whose new work is lost, can't be checked, or is not accepted at all.
 
-        `samples` says, by the name of a journey, how many new calls to wait for before the check.
+        `samples` says, by the name of a journey, how many calls after the time `since` to wait for before the check.
+        The work of the `hurried` journeys gets little time.
         """
-        since = clock.now()
         journeys = [journey for journey in self._journeys if journey.name in samples]
         wait_until(
             lambda: all(len(journey.accepted(since)) >= samples[journey.name] for journey in journeys), SAMPLE_TIMEOUT_S
         )
-        new = {journey.name: journey.settle(clock.now(), since=since) for journey in journeys}
+        new = {
+            journey.name: journey.settle(
+                clock.now(), RECHECK_PATIENCE_S if journey.name in hurried else SAMPLE_TIMEOUT_S, since
+            )
+            for journey in journeys
+        }
         return {name for name, work in new.items() if work.lost or work.problem or not work.accepted}
+
+    @property
+    def journeys(self) -> list[str]:
+        return [journey.name for journey in self._journeys]
 
     def forget_work(self, before: float) -> None:
         for journey in self._journeys:
@@ -399,7 +479,8 @@ class PlanTraffic:
     @property
     def noise(self) -> dict[str, float]:
         """The share of each client's calls that has failed without a fault."""
-        return {name: failed / self._sent[name] for name, failed in self._failed.items() if failed}
+        return {name: failed / self._sent[name] for name, failed in dict(self._failed).items() if failed}
 
     def forget(self, before: float) -> None:
-        self._probes.forget(before)
+        self._since = before
+        self._probes.forget(min(view._since for view in (self, *self._views)))

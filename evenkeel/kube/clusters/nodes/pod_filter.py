@@ -53,6 +53,7 @@ _RESET_DEAD = r"""reset_dead() {
 """
 _MAX_HEADER_BYTES = 120  # of IP and TCP together
 _FAMILIES = {4: "ip", 6: "ip6"}
+_POD_SECTION = re.compile(r"^pod (\S+)\n(.*?)(?=^pod |\Z)", re.M | re.S)
 _UID = re.compile(r"[\w-]+", re.ASCII)
 
 
@@ -203,6 +204,23 @@ def dns_failure_script(uids: Iterable[str], tag: str) -> str:
     return _in_pods(dict.fromkeys(uids, f"$enter {nft_table_script(_edge_table(tag), table)}"), required=False)
 
 
+def datagrams_script(uids: Iterable[str]) -> str:
+    """Return the script that prints what `parse_datagrams` reads, for those of these pods that are on the node."""
+    listing = "$enter cat /proc/self/net/snmp /proc/self/net/snmp6; $enter ss -Htan 'dport = :53' || echo unknown:53"
+    return _in_pods({uid: f"echo 'pod {uid}'; {{ {listing}; }} 2> /dev/null" for uid in uids}, required=False)
+
+
+def parse_datagrams(output: str) -> dict[str, int]:
+    """Return how many UDP datagrams each pod has sent, by UID. A pod that may use DNS over TCP is left out."""
+    return {
+        uid: sum(map(int, counts))
+        for uid, text in _POD_SECTION.findall(output)
+        # OutDatagrams is the fourth counter of its line.
+        if (counts := re.findall(r"^(?:Udp:(?: \d+){3}|Udp6OutDatagrams)\s+(\d+)", text, re.M))
+        if not re.search(r":53\b", text)
+    }
+
+
 def counters_script(uids: Iterable[str], tag: str) -> str:
     """Return the script that prints what `parse_states` reads, without the sockets."""
     return _in_pods({uid: _list_table(uid, tag) for uid in uids}, required=False)
@@ -277,7 +295,7 @@ def state_script(pods: Mapping[str, Groups], tag: str) -> str:
 def parse_states(output: str) -> dict[str, PodState]:
     """Return the state of each pod, by UID, from the output of `state_script`. Pods that are gone are left out."""
     states = {}
-    for uid, text in re.findall(r"^pod (\S+)\n(.*?)(?=^pod |\Z)", output, re.M | re.S):
+    for uid, text in _POD_SECTION.findall(output):
         counters: dict[str, dict[int, int]] = {"hit": {}, "new": {}}
         for name, number, packets in re.findall(r"counter (hit|new)(\d+) \{\s*packets (\d+)", text):
             counters[name][int(number)] = int(packets)

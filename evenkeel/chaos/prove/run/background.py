@@ -1,0 +1,84 @@
+"""Runs the faults of different lanes in threads of their own."""
+
+from __future__ import annotations
+
+import contextvars
+from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import dataclass, field
+from threading import Event
+
+from evenkeel.base.timing import clock
+from evenkeel.base.timing.waiting import SIGNAL_POLL_S
+from evenkeel.chaos.prove.plan.lanes import MAX_LANES, Running
+from evenkeel.chaos.prove.plan.model import PlannedFault
+from evenkeel.chaos.safety import interrupt, workers
+
+
+@dataclass(eq=False)
+class Job:
+    """One planned fault, from its baseline to the end of its repair."""
+
+    fault: PlannedFault
+    overlapping: set[str] = field(default_factory=set)  # the services of the lanes that have had a fault meanwhile
+    on_change: Callable[[], None] = lambda: None
+    started: float = field(default_factory=clock.now)
+    is_injected: bool = True
+
+    def note_rollback(self) -> None:
+        self.is_injected = False
+        self.on_change()
+
+
+class Background:
+    """Its methods are for the main thread, apart from `interrupt`."""
+
+    def __init__(self) -> None:
+        self._pool = ThreadPoolExecutor(MAX_LANES, thread_name_prefix="lane")
+        self._jobs: dict[Job, Future[None]] = {}
+        self._causes: list[str] = []
+        self._changed = Event()
+
+    @property
+    def running(self) -> list[Running]:
+        now = clock.now()
+        return [
+            Running(job.fault, max(0.0, job.started + job.fault.seconds - now), job.is_injected) for job in self._jobs
+        ]
+
+    @property
+    def is_interrupted(self) -> bool:
+        return bool(self._causes)
+
+    def start(self, fault: PlannedFault, run: Callable[[Job], None]) -> None:
+        job = Job(fault, on_change=self._changed.set)
+        for other in self._jobs:
+            other.overlapping.update(fault.lane)
+            job.overlapping.update(other.fault.lane)
+
+        def work() -> None:
+            with workers.working(self._causes), interrupt.graceful_shutdown():
+                run(job)
+
+        self._jobs[job] = self._pool.submit(contextvars.copy_context().run, work)
+        self._jobs[job].add_done_callback(lambda _: self._changed.set())
+
+    def wait(self) -> None:
+        """Wait until a fault has been rolled back or a job has ended, and raise what that has raised."""
+        while not clock.wait(self._changed, SIGNAL_POLL_S):
+            pass
+        self._changed.clear()
+        for job in [job for job, future in self._jobs.items() if future.done()]:
+            error = self._jobs.pop(job).exception()
+            if error is not None and not isinstance(error, interrupt.Interrupted):
+                raise error
+
+    def interrupt(self, cause: str) -> None:
+        """Have all faults rolled back at once. Their results name the first `cause`."""
+        self._causes.append(cause)
+
+    def close(self, cause: str) -> None:
+        """Interrupt the jobs that still run, and wait for them."""
+        if self._jobs:
+            self.interrupt(cause)
+        self._pool.shutdown()

@@ -1,0 +1,122 @@
+"""Services that can't affect each other don't wait for each other, and no others have faults at the same time."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.plan import Omission, Stage
+from evenkeel.chaos.prove.judge.findings import Findings
+from evenkeel.chaos.prove.plan import lanes
+from evenkeel.chaos.prove.plan.lanes import Running
+from evenkeel.chaos.prove.plan.model import Clients
+from tests.chaos.prove.applications import application, cell, plan, service
+from tests.chaos.prove.trials import Failing, concluded, fault, refused, requests, result_of, trial
+
+WEB, DB, BLOG, WIKI = "shop/web", "shop/db", "shop/blog", "shop/wiki"
+SHOP = application(
+    *(service(name, cell(Scenario.NODE), replicas=2) for name in (WEB, DB, BLOG, WIKI)), calls=f"{WEB}>{DB}"
+)
+LANES = [frozenset({WEB, DB}), frozenset({BLOG}), frozenset({WIKI})]
+
+
+def divide(planned):
+    return set(lanes.divide(planned, planned.tests()))
+
+
+def in_lane(kind, name):
+    return replace(fault(kind, name), lane=next(lane for lane in LANES if name.partition(">")[0] in lane))
+
+
+def test_services_that_call_each_other_share_a_lane():
+    assert divide(SHOP) == set(LANES)
+
+
+@pytest.mark.parametrize(
+    "changed",
+    [
+        replace(SHOP, clients=Clients(journeys=[frozenset({BLOG, WIKI})])),
+        application(*SHOP.services.values(), calls=f"{WEB}>{DB} {BLOG}>mail.example:25 {WIKI}>mail.example:25"),
+        replace(SHOP, services={**SHOP.services, WIKI: replace(SHOP.services[WIKI], row=SHOP.services[BLOG].row)}),
+    ],
+    ids=["a journey", "a dependency outside", "a workload"],
+)
+def test_services_that_share_something_share_a_lane(changed):
+    assert divide(changed) == {LANES[0], frozenset({BLOG, WIKI})}
+
+
+def test_a_journey_that_may_reach_any_service_leaves_no_lanes():
+    assert divide(replace(SHOP, clients=Clients(journeys=[frozenset()]))) == set()
+
+
+def test_many_services_are_spread_evenly_over_few_lanes():
+    found = divide(application(*(service(f"shop/web-{number}") for number in range(20))))
+    assert [len(lane) for lane in found] == [4] * lanes.MAX_LANES
+
+
+def test_a_plan_takes_as_long_as_its_longest_lane_and_its_faults_on_nodes():
+    planned = plan(SHOP, lanes=LANES)
+    longest_s = sum(each.seconds for each in planned.faults if each.lane == LANES[0])
+    on_nodes_s = sum(each.seconds for each in planned.faults if each.hits_nodes)
+    assert planned.seconds == pytest.approx(longest_s + on_nodes_s)
+    assert all(test.service in each.lane for each in planned.faults if not each.hits_nodes for test in each.tests)
+
+
+def test_a_lane_that_has_no_time_left_takes_none_from_the_others():
+    planned = plan(SHOP, Scenario.POD, lanes=LANES, seconds=60, busy_s={LANES[0]: 59})
+    assert {(each.test.service, each.omission) for each in planned.untested} == {
+        (WEB, Omission.NO_TIME),
+        (DB, Omission.NO_TIME),
+    }
+
+
+def test_a_lane_has_one_fault_at_a_time():
+    waiting = [in_lane(Scenario.POD, WEB), in_lane(Scenario.POD, BLOG)]
+    assert lanes.next_fault(SHOP, waiting, [Running(in_lane(Scenario.POD, DB), is_injected=False)]) is waiting[1]
+
+
+def test_a_fault_without_a_lane_waits_for_all_others_and_is_not_overtaken():
+    waiting = [fault(Scenario.NODE, WEB), in_lane(Scenario.POD, BLOG)]
+    assert lanes.next_fault(SHOP, waiting, [Running(in_lane(Scenario.POD, WIKI))]) is None
+    assert lanes.next_fault(SHOP, waiting, []) is waiting[0]
+
+
+@pytest.mark.parametrize(("is_injected", "starts"), [(True, Stage.BLACKHOLE), (False, Scenario.ROLLOUT)])
+def test_lanes_together_start_no_more_pods_than_one_fault_may(is_injected, starts):
+    waiting = [in_lane(Scenario.ROLLOUT, BLOG), in_lane(Stage.BLACKHOLE, f"{WEB}>{DB}")]
+    running = [Running(in_lane(Scenario.ROLLOUT, WIKI), is_injected=is_injected)]
+    assert lanes.next_fault(replace(SHOP, max_starts=1), waiting, running).kind is starts
+
+
+def findings_after(recorded):
+    findings = Findings()
+    findings.add(SHOP, recorded.fault, concluded(result_of(SHOP, recorded)), recorded)
+    return findings
+
+
+def test_failed_requests_are_confirmed_only_while_no_other_lane_has_a_fault():
+    rollout = in_lane(Scenario.ROLLOUT, BLOG)
+    findings = findings_after(trial(rollout, requests(BLOG, refused(2, 5)), has_overlapped=True))
+    assert (findings.weaknesses.confirmed, findings.exclusive) == ([], set(rollout.tests))
+    repetition, *_ = plan(SHOP, lanes=LANES, exclusive=findings.exclusive, first=findings.weaknesses.suspected).faults
+    assert (repetition.tests, repetition.lane) == (rollout.tests, frozenset())
+
+
+def test_damage_that_lasts_until_a_restart_is_confirmed_beside_other_lanes():
+    crash = in_lane(Stage.CRASH, BLOG)
+    findings = findings_after(trial(crash, requests(BLOG, Failing(1)), restarted={BLOG: True}, has_overlapped=True))
+    assert (set(findings.weaknesses.suspected), findings.exclusive) == (set(crash.tests), set())
+
+
+@pytest.mark.parametrize(
+    ("sent", "cpu_wait"),
+    [(requests(BLOG, stalls=[(3, 6)]), 0), (requests(BLOG, refused(2, 5)), 1)],
+    ids=["a client had no CPU", "the cluster had none"],
+)
+def test_a_fault_that_other_lanes_may_have_starved_runs_again_without_them(sent, cpu_wait):
+    rollout = in_lane(Scenario.ROLLOUT, BLOG)
+    findings = findings_after(trial(rollout, sent, has_overlapped=True, cpu_wait=cpu_wait))
+    assert (findings.pending(rollout.tests), findings.exclusive) == (list(rollout.tests), set(rollout.tests))
+    assert findings.weaknesses.suspected == {}
