@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable, Iterator, Mapping
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -27,16 +28,16 @@ def read_text(repository: Repository, file: Path) -> str:
     Raises:
         SourceError: The file is outside the repository, unreadable or too large.
     """
-    name = repository.label(file)
+    name = partial(repository.label, file)
     if not repository.contains(file):
-        raise SourceError(f"{name} links to a file outside the repository; if you trust it, widen --root")
+        raise SourceError(f"{name()} links to a file outside the repository; if you trust it, widen --root")
     try:
         content = bounded_file.read_regular_file(file, MAX_MANIFESTS_MIB.value * MIB, repository.root)
         if content is None:
-            raise SourceError(str(MAX_MANIFESTS_MIB.exceeded(f"{name} is larger than")))
+            raise SourceError(str(MAX_MANIFESTS_MIB.exceeded(f"{name()} is larger than")))
         return bounded_file.decode(content).replace("\r\n", "\n")
     except (OSError, UnicodeDecodeError) as error:
-        raise SourceError(f"{name} could not be read: {getattr(error, 'strerror', None) or error}") from error
+        raise SourceError(f"{name()} could not be read: {getattr(error, 'strerror', None) or error}") from error
 
 
 def read_file(repository: Repository, file: Path) -> Rendered:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import errno
 import os
 from collections.abc import Iterator
+from itertools import accumulate
 from pathlib import Path
 
 _EXPORT_MARKERS = (".github", ".gitlab-ci.yml", ".sourceignore")  # of a repository that was downloaded without .git
@@ -35,9 +36,11 @@ def contains(root: Path, path: Path) -> bool:
     Git's own directory does not count: in CI, its configuration holds a token.
     """
     try:
-        return ".git" not in (part.lower() for part in path.resolve().relative_to(root).parts)
-    except OSError, RuntimeError, ValueError:  # outside the root, a loop of links, or a NUL in the name
+        real = os.path.realpath(path) + os.sep  # strings, because pathlib would cost more than reading the file
+    except OSError, RuntimeError, ValueError:  # a loop of links, or a NUL in the name
         return False
+    top = str(root).rstrip(os.sep) + os.sep
+    return real.startswith(top) and ".git" not in real.removeprefix(top).lower().split(os.sep)  # noqa: PTH206
 
 
 def resolve(path: Path, trusted: Path | None = None) -> Path:
@@ -46,12 +49,16 @@ def resolve(path: Path, trusted: Path | None = None) -> Path:
     Raises:
         LinkError: The path leaves a work tree through one of its links.
     """
+    _check_links(path, trusted)
+    return Path(os.path.realpath(path))
+
+
+def _check_links(path: Path, trusted: Path | None) -> None:
     for link in _links(path.absolute(), set()):
         root = find_root(link.parent)
         if root and not contains(root, path) and not (trusted and contains(trusted, path)):
             message = f"the link {link.relative_to(root)} leaves the repository; if you trust it, name its target"
             raise LinkError(errno.EACCES, message, str(path))
-    return Path(os.path.realpath(path))
 
 
 def locate(path: Path) -> Path:
@@ -68,7 +75,7 @@ def locate(path: Path) -> Path:
 
 def _links(path: Path, seen: set[Path]) -> Iterator[Path]:
     """Yield each link that the kernel would follow for an absolute path, in its real directory."""
-    for step in filter(os.path.islink, (*reversed(path.parents), path)):
+    for step in map(Path, filter(os.path.islink, accumulate(path.parts, os.path.join))):
         link = Path(os.path.realpath(step.parent), step.name)
         if link not in seen:
             seen.add(link)
@@ -82,7 +89,7 @@ def open_file(path: Path, flags: int, mode: int = 0o666, trusted: Path | None = 
     Raises:
         OSError: The file can't be opened, or `resolve` refuses it.
     """
-    resolve(path, trusted)
+    _check_links(path, trusted)
     return os.open(path, flags, mode)  # not the resolved path, which does not exist for a pipe such as /dev/stdin
 
 
