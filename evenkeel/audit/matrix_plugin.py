@@ -57,7 +57,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
     evaluated = any(outcome.control.id == MATRIX_CONTROL for outcome in audit.outcomes)
     final_matrix = _matrix_audit(config, audit.input.loaded_snapshot).with_waivers()
     config.stash[MATRIX_KEY] = msgspec.structs.replace(final_matrix, evaluated=evaluated)
-    if audit.input.environment is None or not audit.input.environment.is_being_fixed:
+    if audit.input.environment is None or audit.input.environment.tries_patches:
         config.stash[MATRIX_KEY] = _with_fix_estimates(config, audit.input.loaded_snapshot)
 
 

@@ -106,7 +106,7 @@ def run_audit(environment: Environment, arguments: Sequence[str] = (), suites: S
     from evenkeel.cli import suite_runner
 
     result = suite_runner.audit_environment(
-        replace(environment, is_being_fixed=True, has_debt=False), arguments, custom_suites=suites
+        replace(environment, tries_patches=False, has_debt=False), arguments, custom_suites=suites
     )
     if result.run is None:
         raise typer.Exit(result.exit_code or EXIT_BAD_INPUT)

@@ -122,7 +122,7 @@ class InitInput:
         Manifests give one audit for each environment. A cluster or a snapshot has no environments, and gives one audit.
         The command ends if an audit did not finish, or if that of a cluster or snapshot has errors.
         """
-        if environments := self._read():
+        if environments := [replace(environment, tries_patches=False) for environment in self._read()]:
             arguments = [*self.selection, *options.to_arguments(manifests=list(self.source.manifests))]
             named = len(environments) > 1
             results = environment_audits.audit_all(environments, arguments, None, self.suites, named=named)

@@ -187,7 +187,7 @@ class Environment:
         outside: The manifests, charts, overlays and dumps of the repository that belong to no environment.
         base: The environment before a change that is under review. Only its annotations waive.
         has_debt: Whether the baseline accepts its findings and outages.
-        is_being_fixed: Whether `evenkeel fix` audits it, so that the audit tries no patches itself.
+        tries_patches: Whether its audit estimates what the patches of failing cells achieve, which reports show.
         siblings: All environments that were rendered with it, by name.
     """
 
@@ -206,7 +206,7 @@ class Environment:
     outside: Sequence[str] = ()
     base: Snapshot | None = None
     has_debt: bool = True
-    is_being_fixed: bool = False
+    tries_patches: bool = True
     siblings: Mapping[str, Snapshot] = field(default_factory=dict)
 
 
