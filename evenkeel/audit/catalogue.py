@@ -19,8 +19,23 @@ def all_controls() -> dict[str, Control]:
     Raises:
         ValueError: Two controls have the same id.
     """
+    return _controls_in(suites.SUITES_DIR)
+
+
+@cache
+def controls_of(prefix: str) -> dict[str, Control]:
+    """Return the controls whose ids begin with a prefix such as `APP`. Only the suite of that layer is imported."""
+    return _controls_in(suites.SUITES_DIR / LAYERS[prefix]) if prefix in LAYERS else {}
+
+
+def is_built_in(control_id: str) -> bool:
+    """Return whether one of Evenkeel's own controls has this id."""
+    return control_id in controls_of(control_id.partition("-")[0])
+
+
+def _controls_in(directory: Path) -> dict[str, Control]:
     by_id: dict[str, Control] = {}
-    for file in sorted(suites.SUITES_DIR.rglob("test_*.py")):
+    for file in sorted(directory.rglob("test_*.py")):
         module = suites.import_suite(file)
         for value in vars(module).values():
             control = get_control(value)

@@ -10,6 +10,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Generator
 from contextlib import AbstractContextManager, nullcontext
+from itertools import filterfalse
 from pathlib import Path
 from types import FunctionType, ModuleType
 from typing import Any
@@ -174,7 +175,7 @@ def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config
 
 def _check_statements(profile: Profile, collected_ids: set[str]) -> None:
     try:
-        check_statements(profile, collected_ids - catalogue.all_controls().keys() if profile.statements else ())
+        check_statements(profile, list(filterfalse(catalogue.is_built_in, collected_ids)) if profile.statements else ())
     except ProfileError as error:
         raise pytest.UsageError(str(error)) from error
 

@@ -19,6 +19,7 @@ from evenkeel.cli.output import exit_on_error, exit_with_error
 from evenkeel.cli.report_paths import print_report_paths, run_directory
 from evenkeel.kube import clusters
 from evenkeel.kube.snapshot import gc_pause
+lazy from evenkeel.cli import audit_output, base_audit, environment_audits, suite_runner
 
 app = typer.Typer()
 
@@ -113,13 +114,11 @@ def audit(
         kubeconfig=kubeconfig, context=context, namespace=namespace, owner=owners, **source
     )
     arguments = [*source_args, *evaluation_args, *options.to_arguments(check_images=check_images)]
+    if base:
+        with gc_pause.paused():
+            exit_code = base_audit.run(paths, base, reader, arguments, run_dir, suites or (), output)
+        raise typer.Exit(exit_code)
     with gc_pause.paused():  # an audit keeps nearly all objects that it allocates
-        from evenkeel.cli import audit_output, environment_audits, suite_runner
-
-        if base:
-            from evenkeel.cli import base_audit
-
-            raise typer.Exit(base_audit.run(paths, base, reader, arguments, run_dir, suites or (), output))
         if paths:
             selected = reader.read(paths, value_of(arguments, "--policy"))
             named = len(selected) > 1 or bool(reader.environment)

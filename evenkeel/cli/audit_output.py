@@ -12,13 +12,14 @@ import typer
 from evenkeel.base.result.model import Run, encode
 from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED
 from evenkeel.base.wording import join_truncated, one_line
-from evenkeel.cli import environment_audits
-from evenkeel.cli.annotations import github, gitlab
 from evenkeel.cli.output import print_json, print_stderr
-from evenkeel.cli.suite_runner import AuditResult
-from evenkeel.report import repository_run
-from evenkeel.sources.model import Environment
-from evenkeel.sources.proposals import leaving_a_service, propose_report_only
+lazy from evenkeel.cli import environment_audits
+lazy from evenkeel.cli.annotations import github, gitlab
+lazy from evenkeel.cli.suite_runner import AuditResult
+lazy from evenkeel.report import coverage, environment_headline, repository_run
+lazy from evenkeel.report.terminal import short_text, text
+lazy from evenkeel.sources.model import Environment
+lazy from evenkeel.sources.proposals import leaving_a_service, propose_report_only
 
 MAX_WIDTH = 120
 MAX_ERRORS = 4
@@ -40,8 +41,8 @@ def print_results(results: Sequence[AuditResult], output: str, *, advice: bool =
     elif output == "gitlab":
         print_json(gitlab(gating))
     else:
-        text = summary(runs, brief=output == "matrix", advice=advice, show_all=show_all)
-        typer.echo(github(gating, text) if output == "github" else text)
+        screen = summary(runs, brief=output == "matrix", advice=advice, show_all=show_all)
+        typer.echo(github(gating, screen) if output == "github" else screen)
         is_evaluated = any(run.matrix and run.matrix.has_evaluated_service for run in gating)
         if is_evaluated and (names := _unrendered_names(results)):
             print_stderr(
@@ -95,9 +96,6 @@ def summary(
     all_command: str = "--all",
 ) -> str:
     """Return the runs as text for this terminal: one screen as by `short_text.render`, or with `show_all` in full."""
-    from evenkeel.report import coverage, environment_headline
-    from evenkeel.report.terminal import short_text, text
-
     width = min(shutil.get_terminal_size().columns, MAX_WIDTH)
     color = sys.stdout.isatty()
     if not show_all:

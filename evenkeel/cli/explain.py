@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import chain
+from string import digits
 from textwrap import fill
 from typing import Annotated, NamedTuple
 
@@ -32,10 +34,10 @@ class Entry(NamedTuple):
     data: Mapping[str, object]
 
 
-def _controls() -> Iterator[Entry]:
+def _controls(prefix: str | None = None) -> Iterator[Entry]:
     from evenkeel.audit import catalogue
 
-    for control in catalogue.all_controls().values():
+    for control in (catalogue.all_controls() if prefix is None else catalogue.controls_of(prefix)).values():
         scope = "a live cluster, or a snapshot of one" if control.live else "clusters, snapshots and manifests"
         effect = (
             "fails the audit for what is broken now, or causes an outage; otherwise it is advice"
@@ -145,7 +147,7 @@ def _find(subject: str) -> list[Entry]:
     wanted = normalize_id(subject)
     # Ids are unique, so the search ends at the first one, before the other catalogues are imported.
     found = []
-    for entry in _all_entries():
+    for entry in chain(_controls(wanted.rstrip(digits)), _faults(), _load_tests()):
         if wanted in map(normalize_id, entry.names):
             found.append(entry)
             if wanted[-1].isdigit():

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import atexit
+import gc
 import os
 import sys
 from contextlib import AbstractContextManager, nullcontext
@@ -118,6 +120,7 @@ def _options(
 
 def main() -> None:
     """Run the command line. Invalid arguments give a one-line error and exit code 4, like all invalid input."""
+    atexit.register(gc.freeze)  # or Python would search all modules for cycles, only to end the process
     try:
         with _ending_with_job(sys.argv[1:]):
             exit_code = build_app(sys.argv[1:] or _words_being_completed())(prog_name="evenkeel", standalone_mode=False)

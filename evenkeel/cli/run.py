@@ -12,7 +12,7 @@ import typer
 from evenkeel.audit import suites
 from evenkeel.base.result.verdict import EXIT_FAILED
 from evenkeel.chaos.safety import interrupt
-from evenkeel.cli import audit_output, environments, options, run_session
+from evenkeel.cli import audit_output, environments, options
 from evenkeel.cli.disruption import to_seconds
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
 from evenkeel.cli.prove import NAMESPACE_TIME
@@ -20,6 +20,7 @@ from evenkeel.cli.report_paths import run_directory
 from evenkeel.kube import clusters
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.provider import ProviderUnavailableError
+lazy from evenkeel.cli import run_session
 
 app = typer.Typer()
 

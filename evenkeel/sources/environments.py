@@ -33,8 +33,6 @@ from evenkeel.model.simulation.builders.custom_resources import with_operands
 from evenkeel.sources import alternatives, archives, declaring, description, discovery, naming, plain, stages
 from evenkeel.sources.commented_out import commented_out_paths
 from evenkeel.sources.declared import declaration as declarations
-from evenkeel.sources.declared import inputs as declared_inputs
-from evenkeel.sources.declared import rendering as declared_rendering
 from evenkeel.sources.directory_names import is_production
 from evenkeel.sources.dumps import several
 from evenkeel.sources.dumps.reading import read_dump
@@ -49,6 +47,8 @@ from evenkeel.sources.rendering import follow_installers, render_repository
 from evenkeel.sources.repository import RenderOptions, Repository
 from evenkeel.sources.root import check_links, open_repository
 from evenkeel.sources.selection import select_environments
+lazy from evenkeel.sources.declared import inputs as declared_inputs
+lazy from evenkeel.sources.declared import rendering as declared_rendering
 
 _WORKLOADS = (Deployment, StatefulSet, DaemonSet, ReplicaSet, ReplicationController, Job, CronJob, Pod)
 

@@ -14,7 +14,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from evenkeel.artifacts import renderers
 from evenkeel.base.inputs import bounded_file, programs
 from evenkeel.base.inputs.limits import (
     MAX_HELM_CPU_S,
@@ -25,6 +24,7 @@ from evenkeel.base.inputs.limits import (
 )
 from evenkeel.kube.snapshot.manifests import check_length
 from evenkeel.sources.model import SourceError
+lazy from evenkeel.artifacts import renderers
 
 _MAX_CACHED_CHARACTERS = 64 * MIB
 _outputs: dict[str, str] = {}

@@ -14,10 +14,12 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner, Result
 
-from evenkeel.audit.catalogue import all_controls
+from evenkeel.audit.catalogue import all_controls, is_built_in
+from evenkeel.base.result.model import Run, timestamp
 from evenkeel.base.wording import did_you_mean, normalize_id
 from evenkeel.cli import main
 from evenkeel.cli.help_layout import PANELS
+from evenkeel.report import runs
 from tests.documentation.test_documents import command_line
 
 ROOT = Path(__file__).parents[2]
@@ -52,13 +54,37 @@ def test_help_summarizes_each_command_as_its_own_help_does() -> None:
     assert {name: str(command.help).partition("\n")[0] for name, command in commands.items()} == main.SUMMARIES
 
 
-@pytest.mark.parametrize("option", ["--version", "--help", "-h"])
-def test_version_and_help_import_neither_a_command_nor_the_engine(option: str) -> None:
+def imported_by(*arguments: str) -> set[str]:
+    """Return the modules that a command imports, which must succeed."""
     code = "import atexit, sys; atexit.register(lambda: print(*sys.modules, file=sys.stderr)); "
     code += "import evenkeel.cli.main as m; m.main()"
-    printed = subprocess.run([sys.executable, "-c", code, option], capture_output=True, text=True, check=True)
-    imported = {name for name in printed.stderr.split() if re.match(r"evenkeel\.(?!base)|pytest|yaml", name)}
+    printed = subprocess.run([sys.executable, "-c", code, *arguments], capture_output=True, text=True, check=True)
+    return set(printed.stderr.split())
+
+
+@pytest.mark.parametrize("option", ["--version", "--help", "-h"])
+def test_version_and_help_import_neither_a_command_nor_the_engine(option: str) -> None:
+    imported = {name for name in imported_by(option) if re.match(r"evenkeel\.(?!base)|pytest|yaml", name)}
     assert imported == {"evenkeel.cli", "evenkeel.cli.main", "evenkeel.cli.help_layout"}
+
+
+@pytest.mark.parametrize("command", ["audit", "run"])
+def test_the_help_of_a_command_imports_neither_pytest_nor_the_model(command: str) -> None:
+    assert not imported_by(command, "--help") & {"pytest", "evenkeel.model"}
+
+
+def test_showing_a_run_imports_neither_pytest_nor_the_model(tmp_path: Path) -> None:
+    runs.write_run(Run(id="empty", started=timestamp()), tmp_path)
+    assert not imported_by("report", "show", str(tmp_path)) & {"pytest", "evenkeel.model"}
+
+
+def test_explaining_a_control_imports_only_the_suite_of_its_layer() -> None:
+    suites = {name.split(".")[1] for name in imported_by("explain", "app-13") if name.startswith("evenkeel_suites.")}
+    assert suites == {"application"}
+
+
+def test_every_control_is_in_the_suite_of_its_layer() -> None:
+    assert all(map(is_built_in, all_controls()))
 
 
 @pytest.mark.parametrize("command", ["", "audit", "prove", "report show"])

@@ -17,7 +17,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-import psutil
+lazy import psutil
 
 from evenkeel.base.inputs.limits import MAX_RENDER_MEMORY_MIB, MAX_RENDER_MIB, MIB, RENDER_TIMEOUT_S, Limit
 

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 import ipaddress
 import re
-import zoneinfo
 from collections.abc import Callable
 from functools import cache, lru_cache
 from typing import Any
+lazy import zoneinfo
 
 from evenkeel.kube import quantities
 

@@ -9,10 +9,10 @@ from pathlib import Path
 from evenkeel.base.profile.environments import DeclaredSource
 from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.sources.formats.source import Source
-from evenkeel.sources.helmfile import releases
 from evenkeel.sources.helmfile.outline import DIRECTORY, Outline, is_helmfile, read_outline
 from evenkeel.sources.model import Rendered, SourceError
 from evenkeel.sources.repository import Repository
+lazy from evenkeel.sources.helmfile import releases
 
 KIND = "Helmfile"
 NOT_ALLOWED = "a Helmfile can run programs and read the environment; if you trust it, pass --allow-helmfile"

@@ -12,7 +12,6 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from evenkeel.artifacts import renderers
 from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.base.inputs import programs
 from evenkeel.base.inputs.limits import MIB
@@ -21,6 +20,7 @@ from evenkeel.sources.helmfile.outline import SUFFIXES
 from evenkeel.sources.model import SourceError
 from evenkeel.sources.repository import Repository
 from evenkeel.sources.tool_directories import is_tool_directory
+lazy from evenkeel.artifacts import renderers
 
 _MAX_COPIED_BYTES = 4 * MIB  # far more than a release can hold
 _HOOK_EVENTS = re.compile(rb"""\bevents: *(\[[^\]]*\]|(\s*- *["']?\w+["']?)+)""")

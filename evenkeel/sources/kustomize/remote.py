@@ -12,10 +12,10 @@ import re
 import shutil
 import tempfile
 from functools import cache
-from http.client import HTTPException
 from pathlib import Path
 from urllib.parse import parse_qs
-from urllib.request import urlopen
+lazy from http.client import HTTPException
+lazy from urllib.request import urlopen
 
 from evenkeel.base.inputs import programs
 from evenkeel.base.inputs.limits import MAX_RENDER_MIB, MIB, RENDER_TIMEOUT_S, LimitError, call_with_timeout
