@@ -6,6 +6,7 @@ that no report shows the run as passed.
 
 from __future__ import annotations
 
+from functools import cache
 from pathlib import Path
 from textwrap import shorten
 from traceback import extract_tb, walk_tb
@@ -28,7 +29,12 @@ _FAILURE_BY_PHASE = {
 
 def is_built_in(node: pytest.Item | pytest.Collector) -> bool:
     """Return whether `node` belongs to Evenkeel's own suites."""
-    return node.path.is_relative_to(_BUILT_IN_SUITES)
+    return _is_built_in_file(node.path)
+
+
+@cache  # it is asked several times for each phase of each test
+def _is_built_in_file(file: Path) -> bool:
+    return file.is_relative_to(_BUILT_IN_SUITES)
 
 
 def name_of(node: pytest.Item | pytest.Collector) -> str:

@@ -111,8 +111,7 @@ def print_rows(console: BufferedConsole, rows: Sequence[Row], limit: int, *, nam
     prefix = matrix.common_namespace(rows)
     if prefix and namespace:
         console.print(f"Namespace {prefix[:-1]}", style="dim")
-    for line in matrix_table.lines(shown, matrix.columns(shown), prefix, console.width):
-        console.print(line)
+    console.print(*matrix_table.lines(shown, matrix.columns(shown), prefix, console.width), sep="\n")
     if omitted := by_importance[limit:]:
         gaps = sum(row.gap for row in omitted)
         failing = sum(map(_fails, omitted))
