@@ -100,21 +100,24 @@ def parse_ldd(output: str) -> tuple[dict[str, Path], Path]:
     """
     loader = _LOADER.search(output)
     if "not found" in output or loader is None:
-        raise ArtifactError(f"a shared library is missing: {output.strip()[:300]}")
+        missing = dict.fromkeys(re.findall(r"(\S+) => not found", output))
+        raise ArtifactError(f"a shared library is missing: {', '.join(missing) or output.strip()[:300]}")
     return {m["name"]: Path(m["path"]) for m in _RESOLVED.finditer(output)}, Path(loader["path"])
 
 
-def shared_libraries(artifacts: Artifacts, *programs: Path, bundled_dir: Path = Path("/none")) -> dict[str, File]:
+def shared_libraries(
+    artifacts: Artifacts, *programs: Path, bundled_dir: Path = Path("/none"), first_dir: Path | None = None
+) -> dict[str, File]:
     """Return the programs' shared libraries and loader as image files, at the paths where the loader searches.
 
-    Libraries under `bundled_dir` are skipped: wheels bundle them and find them there.
+    Libraries under `bundled_dir` are skipped: wheels bundle them and find them there. `first_dir` is searched first.
 
     Raises:
         ArtifactError: A library is missing.
     """
-    result = subprocess.run(
-        ["ldd", *programs], env=artifacts.environment(), capture_output=True, text=True, check=False
-    )
+    env = artifacts.environment()
+    env["LD_LIBRARY_PATH"] = ":".join(str(path) for path in (first_dir, env.get("LD_LIBRARY_PATH")) if path)
+    result = subprocess.run(["ldd", *programs], env=env, capture_output=True, text=True, check=False)
     lines = (result.stdout + result.stderr).splitlines()
     libraries, loader = parse_ldd("\n".join(line for line in lines if f"=> {bundled_dir}/" not in line))
     # The loader searches the multiarch directory, wherever a library is on this machine.

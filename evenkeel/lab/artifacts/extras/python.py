@@ -99,14 +99,17 @@ def image(
         )
         python = Path(sys.executable).resolve()
         copied = {str(_HOME / f.relative_to(scratch)): File(source=f) for f in scratch.rglob("*") if f.is_file()}
+        modules = *library.rglob("*.so"), *library.rglob("*.so.*")
+        # Conda's modules find their libraries by a relative path, which their copies have lost.
+        libraries = shared_libraries(
+            artifacts, python, *modules, bundled_dir=scratch, first_dir=Path(sys.base_prefix, "lib")
+        )
         name, code = program
         return Recipe(
             reference=reference,
             files={
                 **copied,
-                **shared_libraries(
-                    artifacts, python, *library.rglob("*.so"), *library.rglob("*.so.*"), bundled_dir=scratch
-                ),
+                **libraries,
                 "/usr/local/bin/python3": File(source=python),
                 f"/usr/local/bin/{name}": File(text=f"#!/usr/local/bin/python3\n{code}"),
             },
