@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from functools import lru_cache
 from typing import Any
 
 from ruamel.yaml import YAML, events
@@ -44,6 +45,7 @@ class YamlNode:
             yield from child.walk()
 
 
+@lru_cache(maxsize=1)  # an edit needs the same nodes to find its place and to detect the style
 def parse(text: str) -> YamlNode | None:
     """Return the root of the first document, or None if the text has only comments.
 
