@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import FIRST_EXCEPTION, Future, ThreadPoolExecutor, wait
-from contextlib import suppress
+from contextlib import contextmanager, suppress
+from contextvars import copy_context
 from math import inf
 from threading import Thread
 
@@ -64,6 +65,24 @@ def map_in_threads[T, R](function: Callable[[T], R], items: Sequence[T], threads
         return [result.result() for result in results]
     finally:
         queue.clear()
+
+
+@contextmanager
+def meanwhile(function: Callable[[], object]) -> Iterator[None]:
+    """Call `function` in a thread during a `with` statement, whose end waits for it unless the statement has failed."""
+    result: Future[object] = Future()
+
+    def work() -> None:
+        try:
+            result.set_result(function())
+        except BaseException as error:
+            result.set_exception(error)
+
+    Thread(target=copy_context().run, args=[work], daemon=True).start()
+    yield
+    while not wait([result], timeout=SIGNAL_POLL_S).done:
+        pass
+    result.result()
 
 
 def run_concurrently[T, R](function: Callable[[T], R], items: Sequence[T]) -> dict[T, R]:

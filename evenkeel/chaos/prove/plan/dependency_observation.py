@@ -9,9 +9,11 @@ from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from itertools import compress
 
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.plan import Omission, PlannedTest, Untested
+from evenkeel.base.timing.waiting import map_in_threads
 from evenkeel.base.wording import one_line
 from evenkeel.chaos.context import monitoring
 from evenkeel.chaos.context.experiment_context import ExperimentContext
@@ -31,6 +33,7 @@ from evenkeel.model.dependencies.observation import ConnectionSamples, Observati
 from evenkeel.model.dependencies.observation.conntrack import NodeShellError, sample_connections
 
 PERIOD_S = 10.0
+PARALLEL_SERVICES = 4
 NOT_SAMPLED = "connections on the nodes were not observed"
 UNOBSERVED = (
     "its calls are unknown, because the nodes' connection tracking does not show them; "
@@ -68,16 +71,17 @@ def observe_cluster(settings: Settings, *namespaces: str) -> Observations:
 
 def single_process_services(settings: Settings, application: Application) -> set[str]:
     cluster = settings.open_cluster()
-    found: set[str] = set()
     if _why_no_shell(settings, settings.load_profile(), cluster):
-        return found
+        return set()
     context = ExperimentContext(cluster, Rest.for_cluster(cluster), [])
-    for name, service in application.services.items():
+
+    def is_single_process(name: str) -> bool:
         with suppress(ClusterError, Unsupported):  # its fault will say what is wrong
-            contexts = map(context.about, service.apps)
-            if not service.unsupported_reason and not any(map(process_kill.has_child_process, contexts)):
-                found.add(name)
-    return found
+            return not any(map(process_kill.has_child_process, map(context.about, application.services[name].apps)))
+        return False
+
+    names = [name for name, service in application.services.items() if not service.unsupported_reason]
+    return set(compress(names, map_in_threads(is_single_process, names, PARALLEL_SERVICES)))
 
 
 def unknown_calls(application: Application, observations: Observations, declared: Collection[str]) -> list[Untested]:

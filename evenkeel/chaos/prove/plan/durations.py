@@ -8,6 +8,7 @@ from math import inf
 
 from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.plan import PlannedTest, Stage
+from evenkeel.chaos.faults.pods.canary import HEALTHY_S, MAX_HEALTHY_S
 from evenkeel.chaos.prove.plan.model import Application, FaultKind, PlannedFault, Service
 from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits, ScenarioStep
 from evenkeel.kube.snapshot.views.eviction import DEFAULT_TOLERATION_S
@@ -130,6 +131,10 @@ def _away_s(application: Application, test: PlannedTest) -> float:
     return max(MIN_START_TIMEOUT_S, caller.start_s + caller.stop_s)
 
 
+def _needs_trial(service: Service) -> bool:
+    return service.is_untried and service.replicas > 1
+
+
 def _outages_s(application: Application, fault: PlannedFault) -> list[float | None]:
     """Return the estimated outages of the cells that the fault tests; None for one that does not end by itself.
 
@@ -162,7 +167,8 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
         return max(MIN_OBSERVATION_S, start_s), 2.0 * len(fault.victims)
     if fault.kind is Scenario.ROLLOUT:
         rollout_s = max(outage_s, *(service.replicas * service.start_s + service.stop_s for service in hit))
-        return rollout_s, rollout_s  # the rollback is a rollout too
+        trial_s = max(max(HEALTHY_S, *service.probes_s, 0) if _needs_trial(service) else 0 for service in hit)
+        return rollout_s, rollout_s + min(trial_s, MAX_HEALTHY_S)  # the rollback is a rollout too
     if fault.kind is Scenario.DRAIN:
         return max([MIN_OBSERVATION_S, outage_s, *(service.stop_s + service.start_s for service in hit)]), 0.0
     longest_s = MAX_CONTROL_PLANE_OBSERVATION_S if fault.kind is Scenario.CONTROL_PLANE else MAX_NODE_OBSERVATION_S

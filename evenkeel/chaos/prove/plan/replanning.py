@@ -9,12 +9,13 @@ from evenkeel.base.result.plan import Omission, PlannedTest, Tested
 from evenkeel.base.timing import clock
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
-from evenkeel.chaos.prove.plan import experiments, lanes
+from evenkeel.chaos.prove.plan import durations, experiments, lanes
 from evenkeel.chaos.prove.plan.model import Aim, Application, FaultKind, Lane, Plan, PlannedFault, hits_nodes
 from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
 from evenkeel.chaos.prove.plan.urgency import current_results
 
 NODES = ""  # stands for the nodes in a set of service names
+PRIOR_S = 60.0  # the estimates count as confirmed for this long, so that one slow fault does not upset the time left
 
 
 class Replanner:
@@ -45,7 +46,7 @@ class Replanner:
         self.exclusive: Collection[PlannedTest] = ()
         self.max_faults = lanes.MAX_LANES
         self._have_pods_moved = False
-        self._slowdowns: dict[FaultKind, float] = {}
+        self._totals_s: dict[FaultKind, tuple[float, float]] = {}  # as measured, and as estimated
         self._dry_runs: dict[tuple[Aim, ...], runner.DryRun] = {}
 
     @property
@@ -86,7 +87,7 @@ class Replanner:
                 first=first,
                 required=self._required,
                 due=self._due,
-                slowdowns=self._slowdowns,
+                slowdowns={kind: max(1.0, took / due) for kind, (took, due) in self._totals_s.items()},
                 results=results,
             )
             plan = make_plan(application, tests, constraints)
@@ -162,14 +163,14 @@ class Replanner:
         self._due.discard(fault.kind)
         self._deadline += seconds
 
-    def learn_from(self, fault: PlannedFault, seconds: float | None) -> None:
+    def learn_from(self, application: Application, fault: PlannedFault, seconds: float | None) -> None:
         """Update the duration estimates after a fault, and forget the dry runs, because pods may have moved.
 
         `seconds` is how long the fault took, or None if that is not typical of its kind.
         """
         if seconds is not None:
-            # `fault.seconds` already includes the earlier slowdown, so the new ratio is multiplied with it.
-            slowdown = self._slowdowns.get(fault.kind, 1.0)
-            self._slowdowns[fault.kind] = max(1.0, slowdown * seconds / fault.seconds)
+            measured_s, estimated_s = self._totals_s.get(fault.kind, (PRIOR_S, PRIOR_S))
+            estimated_s += durations.with_duration(application, fault).seconds
+            self._totals_s[fault.kind] = measured_s + seconds, estimated_s
         self._dry_runs.clear()
         self._have_pods_moved |= fault.scenario is not None

@@ -13,6 +13,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps.preparation import BASE_PERMISSIONS, role_command
 from evenkeel.chaos.prove.plan.model import Application, hits_nodes
+from evenkeel.chaos.prove.plan.scenarios import PROCEDURES
 from evenkeel.chaos.safety import blast_radius, preflight
 from evenkeel.kube.rest import Rest
 
@@ -53,6 +54,16 @@ class Scope:
     @property
     def stays_inside(self) -> bool:
         return bool(self.columns) and NAMESPACED_COLUMNS.issuperset(self.columns)
+
+    @property
+    def may_have_bursts(self) -> bool:
+        """This is known before the calls are observed."""
+        tests = (
+            PlannedTest("caller", dependency="dependency" if procedure.is_about_callers else "", stage=kind)
+            for kind, procedure in PROCEDURES.items()
+            if isinstance(kind, Stage) and procedure.has_burst
+        )
+        return not self.service and any(map(self.selects, tests))
 
     def rows(self, estimates: Matrix) -> list[Row]:
         rows = {row.name: row for row in estimates.rows if not row.shared}

@@ -23,6 +23,7 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, PlannedTest, Stage, Untested, Weakness
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.base.timing import clock
+from evenkeel.base.timing.waiting import meanwhile
 from evenkeel.chaos.clients.functions.journeys import JourneyError
 from evenkeel.chaos.clients.prober.prober import ProberError
 from evenkeel.chaos.clients.probes import user_probes
@@ -52,7 +53,6 @@ from evenkeel.chaos.prove.plan.dependency_observation import (
 from evenkeel.chaos.prove.plan.model import Application, Lane, Plan, PlannedFault
 from evenkeel.chaos.prove.plan.next_step import End, Watch, next_step, reason_to_abort
 from evenkeel.chaos.prove.plan.replanning import Replanner
-from evenkeel.chaos.prove.plan.scenarios import PROCEDURES
 from evenkeel.chaos.prove.plan.scope import Scope, rights_advice, unrequested
 from evenkeel.chaos.prove.plan.urgency import current_results
 from evenkeel.chaos.prove.run import health, lookups, outcome, peak_load, recording
@@ -113,6 +113,7 @@ class PlanRun:
         self._start_s: dict[str, float] = {}  # a pod that a fault has made unready seems to have started only then
         self._stop_s: dict[str, float] = {}  # no manifest shows that a program ignores SIGTERM
         self._single_process: set[str] = set()
+        self._is_disposable = settings.open_cluster().disposable
         self._peaks: RecordedUsage | None = None
         self._latest: History | None = None
         self._degraded: dict[str, str] = {}
@@ -156,6 +157,7 @@ class PlanRun:
                 start_s=self._start_s.setdefault(name, service.start_s),
                 stop_s=self._stop_s.get(name, service.stop_s),
                 is_single_process=name in self._single_process,
+                is_untried=not self._is_disposable and name not in self._stop_s,
             )
             for name, service in application.services.items()
         }
@@ -199,24 +201,25 @@ class PlanRun:
         """
         if read_only or not self._apps(self.estimates.application.services):
             self._observe(replace(self.settings, allow_disruption=False))
-        else:
-            preparation.require_permission(self.settings)
-            with interrupt.graceful_shutdown():
-                self._traffic.start()
-                responses = self._traffic.responses.values()
-                self.findings.unsteady |= {
-                    result.name for result in responses if result.evidence is Evidence.NOT_REACHED
-                }
+            self.plan = self._replanner.plan(self.application, self._pending())
+            return
+        preparation.require_permission(self.settings)
+        with interrupt.graceful_shutdown():
+            self._traffic.start()
+            responses = self._traffic.responses.values()
+            self.findings.unsteady |= {result.name for result in responses if result.evidence is Evidence.NOT_REACHED}
+            with meanwhile(self._try_journeys):
                 with self._traffic.with_locust():
                     self._observe(self.settings)
-                self._traffic.require_done_work()
-                kinds = {test.kind for test in self._pending()}
-                if Stage.PROCESS in kinds:
+                if any(test.kind is Stage.PROCESS for test in self._pending()):
                     self._single_process = single_process_services(self.settings, self.estimates.application)
-                if any(PROCEDURES[kind].has_burst for kind in kinds):
-                    self._traffic.try_bursts()
-            self._lanes = self._replanner.lanes = self._find_lanes()
-        self.plan = self._replanner.plan(self.application, self._pending())
+                self._lanes = self._replanner.lanes = self._find_lanes()
+                self.plan = self._replanner.plan(self.application, self._pending())
+
+    def _try_journeys(self) -> None:
+        self._traffic.require_done_work()
+        if self.scope.may_have_bursts:
+            self._traffic.try_bursts()
 
     def check_probe_pods(self) -> str:
         """Return a warning about what may block the probe pods, if anything. Raises `KeptOutError` or `RestError`."""
@@ -494,7 +497,7 @@ class PlanRun:
         with self._lock:
             result = self._add(history, number)
             is_typical = result.verdict == PASS and not suspected and not (trial and trial.restarted)
-            self._replanner.learn_from(fault, clock.now() - started if is_typical else None)
+            self._replanner.learn_from(application, fault, clock.now() - started if is_typical else None)
             if fault.is_required:
                 self._replanner.credit(fault, clock.now() - started)
             self._on_result(fault)

@@ -116,7 +116,10 @@ class Repairer:
 
         Lost work is not held against the fault if a healthy service that the journey needs was restarted meanwhile.
         """
-        revived, dead = ({}, set[str]()) if is_overloaded else self._revive(application, trial)
+        # An overload by the faults of other lanes passes, and a journey that stayed broken would end this lane's tests.
+        revived, dead = (
+            self._revive(application, trial) if trial.has_overlapped or not is_overloaded else ({}, set[str]())
+        )
         restarted_healthy = set(self._tried)  # each may have lost work of the journeys that need it
         # A journey may have had nothing accepted during the fault. Only new work shows that its worker is stuck.
         until = self.traffic.await_new_work(max(trial.healthy, self.undisturbed_since))

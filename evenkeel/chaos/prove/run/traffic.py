@@ -16,7 +16,7 @@ from evenkeel.base import progress
 from evenkeel.base.profile import on_kind
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.base.timing import clock
-from evenkeel.base.timing.waiting import attempts, wait_until
+from evenkeel.base.timing.waiting import attempts, map_in_threads, wait_until
 from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.addresses.process import forwarder
 from evenkeel.chaos.clients.backoff import Backoff
@@ -314,10 +314,16 @@ class PlanTraffic:
             if not all(call.ok for call in requests.started_between(started, inf))
         ]
         has_probe_failed = any(requests.service and requests.probe in self.probes for requests in failed)
-        for journey in candidates:
-            work = journey.settle(clock.now(), since=started)
-            has_journey_failed = errors[journey.name] or journey.name in {requests.name for requests in failed}
-            if not (has_probe_failed or has_journey_failed or work.lost or work.problem):
+        ended = clock.now()
+
+        def may_overlap(journey: Journey) -> bool:
+            if has_probe_failed or errors[journey.name] or journey.name in {requests.name for requests in failed}:
+                return False
+            work = journey.settle(ended, since=started)
+            return not (work.lost or work.problem)
+
+        for journey, is_fit in zip(candidates, map_in_threads(may_overlap, candidates, len(candidates)), strict=True):
+            if is_fit:
                 self._overlapping.append(journey)
             else:
                 journey.forget(clock.now())  # so that the work of this burst is not checked after a fault
