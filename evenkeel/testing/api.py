@@ -28,7 +28,6 @@ from evenkeel.chaos.context.application import pods_of, workloads_of
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
-from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.experiment import Experiment as Definition
 from evenkeel.chaos.faults.fault import Fault, experiment_of
@@ -63,6 +62,7 @@ from evenkeel.testing.running_test import Request
 from evenkeel.testing.with_check import WithCheck
 lazy from evenkeel.chaos.checks import evaluation
 lazy from evenkeel.chaos.clients.functions import journeys
+lazy from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 lazy from evenkeel.chaos.faults.changes.patch import Patch
 lazy from evenkeel.chaos.faults.pods.process_signal import ProcessChoice, ProcessSignal
 lazy from evenkeel.chaos.load.scenario import PROBES_VARIANT

@@ -21,7 +21,6 @@ from evenkeel.chaos.checks.verdict import Decision
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.conclusion import collection, grafana
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.history import history_file
 from evenkeel.chaos.history.fault_times import FaultTimes
@@ -31,6 +30,7 @@ from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.report.failed_tests import name_of
 from evenkeel.testing.clients import Client, calls_during
 from evenkeel.testing.probe_client import ProbeClient
+lazy from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 
 _PENDING = Decision(Verdict.UNKNOWN, "the fault was proven and has ended, but no test has passed with it")
 

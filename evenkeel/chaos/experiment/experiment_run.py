@@ -5,6 +5,7 @@ from __future__ import annotations
 import secrets
 import time
 from collections.abc import Mapping, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 
 import msgspec
@@ -79,6 +80,7 @@ class ExperimentRun(msgspec.Struct):
     changes_expected_from: float = NEVER  # from then on, code within the block may change the cluster
     requests_ended: float = NEVER
     cpu_usage: list[CpuUsage | None] = []  # of the machine that the nodes share, between the phases
+    cpu_reading: Future[CpuUsage | None] | None = None  # one that is under way
     objectives: Mapping[str, Reading] = {}
     metrics: Metrics | NoMetrics | None = None
 
@@ -134,7 +136,20 @@ class ExperimentRun(msgspec.Struct):
         return ClientLimits(self.fault.id, stopped, {}, settings.must_survive, settings.max_outage_s)
 
     def read_cpu_usage(self) -> None:
+        self.await_cpu_usage()
         self.cpu_usage.append(self.context.cluster.cpu_usage())
+
+    def begin_reading_cpu_usage(self) -> None:
+        """Read in the background, because that enters each node. `await_cpu_usage` records the result."""
+        self.await_cpu_usage()
+        pool = ThreadPoolExecutor(1)
+        self.cpu_reading = pool.submit(self.context.cluster.cpu_usage)
+        pool.shutdown(wait=False)
+
+    def await_cpu_usage(self) -> None:
+        reading, self.cpu_reading = self.cpu_reading, None
+        if reading is not None:
+            self.cpu_usage.append(reading.result())
 
     @property
     def samples_path(self) -> Path:

@@ -91,6 +91,7 @@ class MeasuredBlock:
             with run.monitor.uninterrupted():
                 if self._clients is not None:
                     block.attempt(self._clients.stop)
+                block.attempt(run.await_cpu_usage)
 
     def _start_clients(self, meanwhile: Callable[[], None]) -> None:
         block, run = self.block, self.run
@@ -104,7 +105,7 @@ class MeasuredBlock:
             with block.step():
                 if _must_hit(run):
                     _require_hit(run, selection.select(run.context, run.fault))
-                run.read_cpu_usage()  # other work on the machine is easiest to detect before the fault
+                run.begin_reading_cpu_usage()  # other work on the machine is easiest to detect before the fault
                 if by_type(run.fault.checks, SingleLeader):
                     self._etcd_leadership = etcd.leadership_or_none(run.context), None
                 self._clients = Clients(run, plan)
@@ -154,7 +155,9 @@ class MeasuredBlock:
 
         self.block.wait_for_recovery(until=lambda: holds(), meanwhile=poll)
         with self.block.step():
-            self.run.read_cpu_usage()
+            self.run.begin_reading_cpu_usage()
+            if self.run.injection.rollback is not None:  # its load must not count as that of the fault
+                self.run.await_cpu_usage()
             self._edges = edge_faults.finish(self.run) or self._edges
 
     def stop(self) -> None:
@@ -218,7 +221,7 @@ class MeasuredBlock:
             clients.writer.finish()
         run.requests_ended = clock.now()
         clients.prober.stop()
-        run.read_cpu_usage()  # only now, because entering the nodes can disturb the probes
+        run.begin_reading_cpu_usage()  # only now, because entering the nodes can disturb the probes
         clients.probes.read_back(run.requests_ended)
         self._api_writes = final_checks.read_api_writes(run, clients.prober)
         final_checks.of_cluster(run)

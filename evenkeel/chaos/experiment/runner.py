@@ -14,8 +14,6 @@ from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.probes import startup
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.experiment.measuring import probe_plan
-from evenkeel.chaos.experiment.run import run as run_one
 from evenkeel.chaos.experiment.steps import admission, consent, injection, preparation, selection
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.disruption import FaultDisruption
@@ -29,6 +27,8 @@ from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.rest import Rest, RestError
 lazy from evenkeel.chaos.experiment.audits import Audits, for_cluster
+lazy from evenkeel.chaos.experiment.measuring import probe_plan
+lazy from evenkeel.chaos.experiment.run import run as run_one
 lazy from evenkeel.chaos.faults.changes.observed import ObservedChange
 lazy from evenkeel.chaos.faults.files import custom
 

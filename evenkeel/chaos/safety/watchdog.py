@@ -21,6 +21,7 @@ Before it responds with `yes`, the watchdog loads everything that it needs to ro
 from __future__ import annotations
 
 import contextlib
+import gc
 import logging
 import os
 import select
@@ -150,6 +151,7 @@ def main() -> int:
     pending = journal.pending()
     if not pending:
         logger.info("%s, nothing to undo", reason)
+        gc.freeze()  # the runner waits for the exit, which then needs no search for cycles
         return 0
     logger.warning("%s, %d change(s) not undone yet: undoing them", reason, len(pending))
     with contextlib.suppress(JournalError):  # this record is only informational

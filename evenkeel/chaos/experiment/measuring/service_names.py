@@ -18,8 +18,8 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.snapshot.snapshot import Unreadable
 from evenkeel.model.impact.outage_limit import ServiceNames
-from evenkeel.model.simulation.builders.model import build_model
 from evenkeel.model.simulation.model import Backend
+lazy from evenkeel.model.simulation.builders.model import build_model
 
 
 def read(context: ExperimentContext, settings: Settings, profile: Profile) -> dict[str, dict[str, ServiceNames]]:
