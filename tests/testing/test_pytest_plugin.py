@@ -11,6 +11,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 
@@ -293,10 +294,12 @@ def test_a_kind_cluster_is_created_and_deleted_only_for_tests_that_need_it(
 ) -> None:
     commands = []
 
-    def create(*_: object) -> None:
+    def create(*_: object) -> tuple[None, None]:
         commands.append("create")
         Path("kubeconfig").write_text(json.dumps(kubeconfig.document("kind-evenkeel", {"server": api.url}, {})))
+        return None, None
 
+    monkeypatch.setattr(kind, "NewCluster", MagicMock())
     monkeypatch.setattr(kind, "require_creatable", lambda: None)
     monkeypatch.setattr(kind, "_create_cluster", create)
     monkeypatch.setattr(kind, "_kind", lambda command, *_: commands.append(command))
