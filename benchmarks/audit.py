@@ -7,7 +7,8 @@ The input is synthetic (benchmarks/corpus.py, benchmarks/cluster_objects.py). Ma
 per service. A cluster is a replay server for LIST requests (benchmarks/replay.py), so any size can be measured
 anywhere. With `--live` it is a real API server (benchmarks/apiserver.py).
 
-Each figure is the best of `--times` runs; other tools run once. The output is Markdown.
+Each figure is the best of `--times` runs; other tools run once. Python's bytecode is cached, except in the rows "no
+bytecode", which compile every module, also those of the standard library. The output is Markdown.
 """
 
 from __future__ import annotations
@@ -34,6 +35,11 @@ from benchmarks.measure import Cost, best  # noqa: E402
 
 EVENKEEL = Path(sys.executable).with_name("evenkeel")
 FLOOR_COMMAND: list[str | Path] = [sys.executable, str(ROOT / "benchmarks" / "floor.py")]
+NO_BYTECODE = ["env", "PYTHONDONTWRITEBYTECODE=1", f"PYTHONPYCACHEPREFIX={os.devnull}"]
+PYTEST_COMMAND = [  # as in a project that has no other plugins
+    *(sys.executable, "-m", "pytest", f"--config-file={os.devnull}", "-pno:cacheprovider"),
+    *("--disable-plugin-autoload", "-pevenkeel.plugin", "--evenkeel"),
+]
 EXAMPLE = ROOT / "examples" / "four-layers"
 
 
@@ -58,6 +64,8 @@ def benchmark_manifests(services: int, times: int, kube_score: str | None) -> No
         floor = best([*FLOOR_COMMAND, "manifests", folder], times)
         print_row(subject, "floor", floor, floor)
         print_row(subject, "evenkeel", measure_audit(folder, times=times), floor)
+        print_row(subject, "evenkeel, no bytecode", best([*NO_BYTECODE, EVENKEEL, "audit", folder], times), floor)
+        print_row(subject, "pytest --evenkeel", best([*PYTEST_COMMAND, f"--manifests={folder}"], times), floor)
         if kube_score:
             files = sorted(str(path) for path in Path(folder).rglob("*.yaml"))
             print_row(subject, "kube-score", best([kube_score, "score", "--output-format", "ci", *files], 1), floor)
