@@ -49,6 +49,7 @@ CAVEATS = {
     Caveat.RELAY_INTERRUPTED: "The relay was interrupted, so for some seconds only probes measured: {}.",
     Caveat.NO_CRASH: "A killed pod gets SIGTERM, and no crash (--scenario crash) was tested for {}.",
     Caveat.NO_OVERLAP: "A journey through {} is a test, or fails if its calls overlap, so they did not.",
+    Caveat.FEW_IN_FLIGHT: "Few requests were running when pods of {} stopped. A higher `rate` may show a cut one.",
 }
 NOTE_WIDTH = 145  # two lines
 MAX_LINES = 6  # of each list below the weaknesses; the report has all

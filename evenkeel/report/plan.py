@@ -40,6 +40,10 @@ _WEAKNESSES = {
         "Requests cut at shutdown: pods of {service} stop while requests are still running or arriving.",
         "After a preStop sleep, finish open requests and close kept-alive connections before exiting.",
     ),
+    WeaknessKind.KILLED_AT_SHUTDOWN: (
+        "Killed at shutdown: pods of {service} don't exit within their grace period, so running work is cut.",
+        _AFTER_KILL,
+    ),
     WeaknessKind.STATE_LOST: (
         "State lost with a pod: what clients need is gone when a pod of {service} is replaced.",
         "Keep that state in a volume, a shared store or a signed cookie, and don't remove it at shutdown.",

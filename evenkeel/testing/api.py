@@ -24,7 +24,7 @@ from evenkeel.chaos.clients.functions.read_back import ReadBack
 from evenkeel.chaos.clients.functions.schedule import Schedule
 from evenkeel.chaos.clients.traffic import locustfile as locustfiles
 from evenkeel.chaos.context import container_starts
-from evenkeel.chaos.context.application import pods_of, workloads_of
+from evenkeel.chaos.context.application import any_owns, pods_of, workloads_of
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.block import Block
@@ -32,6 +32,8 @@ from evenkeel.chaos.experiment.steps import preparation, stop_conditions
 from evenkeel.chaos.faults.experiment import Experiment as Definition
 from evenkeel.chaos.faults.fault import Fault, experiment_of
 from evenkeel.chaos.history.fault_times import FaultTimes
+from evenkeel.chaos.history.follower import Follower
+from evenkeel.chaos.history.pod_lives import PodLives
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.result_text import result_text
 from evenkeel.chaos.safety import interrupt
@@ -514,6 +516,34 @@ class Chaos:
             ClusterError: There is no such application, or it can't be read.
         """
         return sum(pod.restarts for pod in self._pods(app))
+
+    @contextmanager
+    def killed_pods(self, app: str) -> Iterator[list[str]]:
+        """Yield a list that, after the `with` statement, names the pods that were killed when their grace period ended.
+
+        Put a rollout, a drain or a graceful deletion inside the statement. This needs the permission to watch pods. The
+        test fails if they could not be read throughout.
+
+        Args:
+            app: The application, as [KIND/]NAMESPACE/NAME.
+
+        Raises:
+            ClusterError: There is no such application, or it can't be read.
+        """
+        __tracebackhide__ = True
+        rest = Rest.for_cluster(self._settings.open_cluster())
+        named = replace(self._settings, app=app).applications[0]
+        pods = PodLives({f"{named.namespace}/{named.name}": any_owns(rest, workloads_of(rest, named))})
+        follower = Follower(rest, pods, nodes=False)
+        follower.start()
+        killed: list[str] = []
+        try:
+            yield killed
+        finally:
+            gaps = follower.stop()
+        killed += sorted(pod.name for pod in pods.lives.values() if pod.killed < math.inf)
+        if gaps and not killed:
+            pytest.fail(f"a killed pod of {app} may have been missed, because {gaps[0].reason}; run the test again")
 
     def wait_for_container_probes(self, app: str) -> float:
         """Wait until the kubelet runs every liveness and readiness probe of an application's pods.

@@ -19,7 +19,7 @@ from tests.lab.incidents.proving import failed_tests, prove
 pytestmark = [pytest.mark.lab, pytest.mark.nightly(part="incidents")]
 
 NEEDS_SHELL = "dependency-|pod-cut-off|container-kill|process-kill|dns-failure"
-CASES = ("liveness-checks-shared-cache", "two-leaders-after-db-restart")
+CASES = ("liveness-checks-shared-cache", "shell-swallows-sigterm", "two-leaders-after-db-restart")
 SCENARIOS = "dependency,pod,rollout"
 
 

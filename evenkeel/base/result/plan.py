@@ -107,6 +107,7 @@ class WeaknessKind(StrEnum):
 
     READY_TOO_EARLY = "ready-too-early"
     CUT_AT_SHUTDOWN = "cut-at-shutdown"
+    KILLED_AT_SHUTDOWN = "killed-at-shutdown"
     STATE_LOST = "state-lost"
     WORK_LOST = "work-lost"
     NO_RECOVERY = "no-recovery"

@@ -6,13 +6,17 @@ from typing import Any
 
 import pytest
 
+from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import WeaknessKind as Kind
+from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.sample import ProbeOutcome
+from evenkeel.chaos.prove.judge import reproducers
+from evenkeel.chaos.prove.judge.coverage import Caveat
 from evenkeel.chaos.prove.judge.diagnosis import diagnose
 from evenkeel.chaos.prove.judge.trial import Occurrence, Requests
 from evenkeel.report.plan import describe_weakness, remedy
-from tests.chaos.prove.applications import application, service
+from tests.chaos.prove.applications import application, cell, service
 from tests.chaos.prove.trials import Failing, Rehearsal, fault, old_pod, refused, requests, trial
 
 WEB = "shop/web"
@@ -59,6 +63,39 @@ def test_a_server_that_drops_its_idle_connections_and_exits_in_time_has_no_weakn
 )
 def test_a_pod_that_closes_its_connections_before_it_is_killed_cuts_nothing(drops: list[float]) -> None:
     assert not violations(kept(drops=drops))
+
+
+@pytest.mark.parametrize("replicas", [1, 2])
+def test_a_kill_that_no_client_notices_is_advice(replicas: int) -> None:
+    [seen] = found(kept(), replicas=replicas)
+    assert (seen.weakness.kind, seen.is_advice) == (Kind.KILLED_AT_SHUTDOWN, True)
+
+
+@pytest.mark.parametrize(("outage_s", "exit_code"), [(0, 0), (12, 1)])
+def test_advice_on_a_kill_fails_no_run_and_hides_no_outage(outage_s: int, exit_code: int) -> None:
+    shop = application(service(WEB, cell(Scenario.ROLLOUT, allowed_s=5)), acceptance=Acceptance(accepts_advice=True))
+    run = Rehearsal(shop, Scenario.ROLLOUT)
+    run.run(lambda planned: trial(planned, requests(WEB, refused(2, 2 + outage_s)), pods=[KILLED]))
+    assert (run.findings.weaknesses.confirmed[0].kind, run.exit_code) == (Kind.KILLED_AT_SHUTDOWN, exit_code)
+
+
+@pytest.mark.parametrize("drops", [[], [17.5]], ids=["advice", "weakness"])
+def test_the_generated_test_does_not_need_a_request_at_the_instant_of_the_kill(drops: list[float]) -> None:
+    [seen] = found(kept(drops=drops))
+    text = reproducers.source(SHOP, seen, Settings())
+    assert text.index("chaos.killed_pods(") < text.index("chaos.fault(") < text.index("assert killed == []")
+    assert ("client" in text) is bool(drops)
+
+
+@pytest.mark.parametrize(
+    ("duration_s", "drops", "is_doubted"), [(0.1, [5], True), (0.1, [], False), (0.01, [5], False), (1, [5], False)]
+)
+def test_the_summary_says_if_a_cut_would_have_needed_luck(
+    duration_s: float, drops: list[float], is_doubted: bool
+) -> None:
+    client = kept(Failing(0, outcome=ProbeOutcome.OK, status=200, duration_s=duration_s), drops=drops)
+    run = Rehearsal(SHOP, Scenario.ROLLOUT).run(lambda planned: trial(planned, requests(WEB), client))
+    assert ((Caveat.FEW_IN_FLIGHT, WEB) in run.findings.caveats, run.exit_code) == (is_doubted, 0)
 
 
 def test_a_single_replica_or_a_lost_pod_may_cut_its_connections() -> None:

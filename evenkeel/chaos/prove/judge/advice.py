@@ -10,6 +10,7 @@ from evenkeel.chaos.clients.probes.probes import HANG_S
 from evenkeel.chaos.history.pod_lives import PodLife
 from evenkeel.chaos.history.sample import ERRORS, ProbeOutcome
 from evenkeel.chaos.prove.judge import needs
+from evenkeel.chaos.prove.judge.replacement import Replacement
 from evenkeel.chaos.prove.judge.scene import Scene, summary
 from evenkeel.chaos.prove.judge.trial import Occurrence, Trial
 from evenkeel.chaos.prove.plan.durations import PROPAGATION_S
@@ -26,6 +27,14 @@ def of_scene(scene: Scene, violations: Collection[Occurrence]) -> Iterator[Occur
         yield from _long_timeout(scene)
         if not any(violation.weakness.invariant is Invariant.ISOLATION for violation in violations):
             yield from _undeclared_dependency(scene)
+    elif scene.trial.fault.procedure.is_planned and not any(violation.weakness.was_killed for violation in violations):
+        yield from _killed_at_shutdown(scene)
+
+
+def _killed_at_shutdown(scene: Scene) -> Iterator[Occurrence]:
+    """A kill that has cut nothing visible is only advice: it may have hit a sidecar, or a program without work."""
+    if evidence := Replacement(scene.trial, scene.service).describe_kills():
+        yield scene.occurrence(None, Kind.KILLED_AT_SHUTDOWN, evidence)
 
 
 def _long_timeout(scene: Scene) -> Iterator[Occurrence]:

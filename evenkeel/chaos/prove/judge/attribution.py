@@ -34,7 +34,8 @@ def with_explanations(shown: Conclusion, trial: Trial, occurrences: Collection[O
     shown = replace(shown, measured=replace(shown.measured, targets=request_results))
     was_rolled_back = shown.measured.healed is not None
     return shown.with_facts(
-        has_explained_outages=bool(occurrences), has_explained_health=damage_outlasts_fault and was_rolled_back
+        has_explained_outages=not all(occurrence.is_advice for occurrence in occurrences),
+        has_explained_health=damage_outlasts_fault and was_rolled_back,
     )
 
 

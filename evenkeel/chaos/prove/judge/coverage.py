@@ -16,6 +16,7 @@ from evenkeel.chaos.history import path_gaps
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.sample import RATE_ADVICE
 from evenkeel.chaos.prove.judge import control_group, needs
+from evenkeel.chaos.prove.judge.replacement import Replacement
 from evenkeel.chaos.prove.judge.scene import Scene, journeys_through, own_clients
 from evenkeel.chaos.prove.judge.trial import Requests, Trial
 from evenkeel.chaos.prove.plan import durations
@@ -42,6 +43,7 @@ class Caveat(Enum):
     NO_OVERLAP = auto()  # a journey made no overlapping calls, although the scenario has a burst
     SHARED_PORT = auto()  # several IP addresses with the same port were disturbed together
     RELAY_INTERRUPTED = auto()  # some calls were not measured, because the path into the cluster was down
+    FEW_IN_FLIGHT = auto()  # a stopping pod dropped kept-alive connections, on which slow requests were rare
 
 
 def omission(
@@ -227,6 +229,8 @@ def caveats(application: Application, trial: Trial, test: PlannedTest) -> Iterat
         yield Caveat.SHARED_PORT
     if test.scenario is Scenario.POD:
         yield Caveat.NO_CRASH
+    if trial.fault.procedure.is_planned and Replacement(trial, test.service).may_have_missed_cut():
+        yield Caveat.FEW_IN_FLIGHT
     journeys = journeys_through(application, trial, test.service)
     if trial.fault.procedure.has_burst and any(journey.name not in trial.bursts for journey in journeys):
         yield Caveat.NO_OVERLAP

@@ -28,6 +28,7 @@ def exceeded(
     `occurrences` has what the fault has shown otherwise. An outage is left out if one of `occurrences`, or the outage
     of a dependency, already explains it.
     """
+    occurrences = [occurrence for occurrence in occurrences if not occurrence.is_advice]  # advice explains no outage
     over_limit = {cell.test.service: cell for cell in outcomes if cell.measurement and cell.measurement.over_limit}
     explained = {*over_limit, *(occurrence.weakness.service for occurrence in occurrences)}
     fault = trial.fault

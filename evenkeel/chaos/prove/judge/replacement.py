@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass
 from math import inf
+from statistics import median
 
 from evenkeel.chaos.clients.probes.service_requests import is_by_name
 from evenkeel.chaos.history.calls import Call
@@ -15,6 +16,7 @@ from evenkeel.chaos.prove.plan.durations import PROPAGATION_S
 from evenkeel.report.wording import count
 
 EXIT_REPORT_S = 3.0  # from a container's exit until the API shows it
+SLOW_REQUEST_S = 0.05  # a faster one is cut hardly more often than any request meets a closing connection
 _RESPONSES = (*REJECTIONS, ProbeOutcome.NOT_SERVING, ProbeOutcome.OK)  # a pod was reached, and responded
 
 
@@ -103,11 +105,22 @@ class Replacement:
 
         A server that stops gracefully also drops idle connections, but it does so earlier, and waits for busy ones.
         """
-        for requests in self.trial.of([self.service]):
-            calls = self.trial.calls(requests)
-            if self.are_at_kills([call.start for call in calls if isinstance(call, Sample) and call.follows_drop]):
-                return requests
-        return None
+        clients = self.trial.of([self.service])
+        return next((requests for requests in clients if self.are_at_kills(self._drops(requests))), None)
+
+    def may_have_missed_cut(self) -> bool:
+        """Return whether pods exited in time and dropped connections, on which slow requests were rarely running.
+
+        Only a running request shows whether such a server waits for it.
+        """
+        return not self._killed and any(
+            SLOW_REQUEST_S <= median(call.duration_s for call in self.trial.calls(requests)) < probe.interval_s
+            for requests in self.trial.of([self.service])
+            if (probe := requests.probe) and self._drops(requests) and not self.trial.failures(requests)
+        )
+
+    def _drops(self, requests: Requests) -> list[float]:
+        return [call.start for call in self.trial.calls(requests) if isinstance(call, Sample) and call.follows_drop]
 
     @property
     def _killed(self) -> list[PodLife]:

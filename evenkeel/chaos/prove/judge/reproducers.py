@@ -144,7 +144,12 @@ def _body(application: Application, occurrence: Occurrence, settings: Settings) 
         hit = application.services[occurrence.test.service]
         return [_call("assert_survives", PROCEDURES[occurrence.test.kind].fault, app=_app(hit))]
     within, after = _assertions(application, occurrence)
-    lines = [*_steps(application, occurrence, within), *_late_watch(occurrence), *after]
+    steps = [*_steps(application, occurrence, within), *_late_watch(occurrence)]
+    lines = [*steps, *after]
+    if occurrence.weakness.was_killed or occurrence.weakness.kind is Kind.KILLED_AT_SHUTDOWN:
+        # A kill fails a call only if one is running at that instant.
+        watch = _call("killed_pods", _app(application.services[occurrence.weakness.service]))
+        lines = [*_block(f"{watch} as killed", steps), "assert killed == []", *after]
     lines = [*_await_probes(application, occurrence, lines), *lines]
     if occurrence.is_faint and occurrence.weakness.kind in _RACES and occurrence.test.scenario is Scenario.ROLLOUT:
         lines = [f"for _ in range({RACE_ROUNDS}):  # one rollout may not show this rare failure", *_indented(lines)]
@@ -336,6 +341,8 @@ def _assertions(application: Application, occurrence: Occurrence) -> tuple[list[
         return [], [_RECOVERS, f"{_stays_up(FLAPPING_S)}  # on every replica"]
     if occurrence.lasts:
         return [], ([_RECOVERS] if occurrence.requests else [])  # the `with` statement itself waits for Ready pods
+    if kind is Kind.KILLED_AT_SHUTDOWN:
+        return [], []
     if kind is Kind.WORK_LOST:
         return [], ["assert client.lost == 0"]
     if _is_restart_of_other(occurrence):
