@@ -2,20 +2,14 @@
 
 from __future__ import annotations
 
-import importlib
-import pkgutil
 from collections.abc import Collection
 from typing import cast
 
 import msgspec
 
-from evenkeel.kube import objects
 from evenkeel.kube.objects.base import KINDS, CustomResource, Kind, Object
 
 __all__ = ["ALL_KINDS", "by_api", "by_key", "by_model", "key", "register_for_manifests"]
-
-for _module in pkgutil.iter_modules(objects.__path__, f"{objects.__name__}."):
-    importlib.import_module(_module.name)  # which registers the kinds that it defines
 
 ALL_KINDS: Collection[Kind] = KINDS.values()
 """A view that also has the kinds that are registered later."""
