@@ -23,12 +23,12 @@ from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.kube.snapshot.unread import POD_SOURCES, UnreadPart, could_hold
 from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads
-from evenkeel.model.dependencies import declarations
-from evenkeel.model.dependencies.inventory import inventory_of
-from evenkeel.model.simulation.builders.custom_resources import with_operands
-from evenkeel.model.simulation.builders.inferred_workloads import with_inferred_workloads
-from evenkeel.model.simulation.builders.model import build_model
-from evenkeel.model.simulation.upgrades import pools
+lazy from evenkeel.model.dependencies import declarations
+lazy from evenkeel.model.dependencies.inventory import inventory_of
+lazy from evenkeel.model.simulation.builders.custom_resources import with_operands
+lazy from evenkeel.model.simulation.builders.inferred_workloads import with_inferred_workloads
+lazy from evenkeel.model.simulation.builders.model import build_model
+lazy from evenkeel.model.simulation.upgrades import pools
 
 ATTESTED_CONTROLS = ("SYS-15", "SYS-32", "SYS-35", "SYS-36")
 """The built-in controls that read the policy's `statements`."""

@@ -16,7 +16,7 @@ from evenkeel.kube.snapshot.snapshot import View
 from evenkeel.kube.snapshot.views.software import Software, find_by_image
 from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
 from evenkeel.kube.unstructured import parse_embedded_yaml
-from evenkeel.model.software.catalogue import products_checked_by
+lazy from evenkeel.model.software.catalogue import products_checked_by
 
 HEARTBEAT_SETTINGS = {
     "leaseexpirationdurationinseconds": ("Eureka", 1.0),

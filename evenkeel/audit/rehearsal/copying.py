@@ -20,7 +20,6 @@ from evenkeel.audit.rehearsal.api import (
     RehearsalError,
     api_version,
 )
-from evenkeel.audit.rehearsal.control_plane import ControlPlane
 from evenkeel.audit.rehearsal.kubelets import Pace
 from evenkeel.audit.rehearsal.manifests import base, fields
 from evenkeel.audit.rehearsal.state import WORKLOAD_MODELS
@@ -34,6 +33,7 @@ from evenkeel.kube.objects.storage import PersistentVolume, PersistentVolumeClai
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
 from evenkeel.kube.snapshot.views import indexes
+lazy from evenkeel.audit.rehearsal.control_plane import ControlPlane
 
 Key = tuple[str, str, str]  # kind, namespace, name
 

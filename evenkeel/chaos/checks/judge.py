@@ -29,7 +29,7 @@ from evenkeel.chaos.checks.corroboration import errors
 from evenkeel.chaos.checks.corroboration.corroborate import corroborate
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.traffic import objectives
-from evenkeel.chaos.faults.catalogue import all_faults
+from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault_checks import Eventually, FaultCheck, OfProbes, SingleLeader, by_type
 from evenkeel.chaos.faults.injection_record import InjectionRecord
 from evenkeel.chaos.history.calls import by_name, without_message
@@ -199,7 +199,7 @@ def _writes(history: History) -> Iterator[Check]:
 
 
 def _declared_checks(history: History) -> Sequence[FaultCheck]:
-    fault = all_faults().get(history.experiment.fault)
+    fault = catalogue.find(history.experiment.fault)
     return () if fault is None else fault.checks  # a fault from a user's file is not in the catalogue
 
 

@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from evenkeel.base.profile import Profile, built_in_names, load
 from evenkeel.base.result.matrix import LEADER_FAULTS, RELATED_FAULTS, Scenario
-from evenkeel.model.impact.columns import SCENARIOS
-from evenkeel.model.simulation.model import Backend
+lazy from evenkeel.model.impact.columns import SCENARIOS
+lazy from evenkeel.model.simulation.model import Backend
 
 API_LOAD_BALANCER_FAULT = "F-20"
 LOSSLESS_ROLLOUT = "a rollout of a replicated service may fail no request"

@@ -10,16 +10,16 @@ from collections.abc import Sequence
 from pathlib import Path
 from urllib.parse import urlsplit
 
-import h11
 import msgspec
+lazy import h11
 
-from evenkeel.artifacts import cache, pypi
 from evenkeel.artifacts.tools import ArtifactError, Progress
-from evenkeel.chaos.clients.prober import grpc, http
 from evenkeel.chaos.clients.prober.inside import build
-from evenkeel.chaos.clients.prober.transport import parse_address
 from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.sample import Content, ProbeOutcome, Sample
+lazy from evenkeel.artifacts import cache, pypi
+lazy from evenkeel.chaos.clients.prober import grpc, http
+lazy from evenkeel.chaos.clients.prober.transport import parse_address
 
 INTERVAL_S = 0.1  # between log lines, and the minimum between probes; as in prober.c
 MAX_EXPECTED_BYTES = 255
