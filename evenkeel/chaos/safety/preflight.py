@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Sequence
+from functools import partial
 
 import msgspec
 
-from evenkeel.base.timing.waiting import attempts
+from evenkeel.base.timing.waiting import attempts, map_in_threads
 from evenkeel.kube.objects import base
 from evenkeel.kube.objects.base import Condition
 from evenkeel.kube.objects.cluster import Node
@@ -16,6 +17,7 @@ from evenkeel.kube.rest import Rest, RestError, resource_path
 from evenkeel.kube.selectors import matches
 
 CONTROL_PLANE_COMPONENTS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
+PARALLEL_REVIEWS = 8
 ACCOUNT = "the kubeconfig's user"
 ASK_FOR_PERMISSION = "ask for a role that allows this"
 
@@ -195,24 +197,27 @@ class _Review(msgspec.Struct):
 
 def require_permissions(rest: Rest, needed: Iterable[Permission], advice: str = ASK_FOR_PERMISSION) -> list[Refusal]:
     """Return a refusal for each missing permission, by SelfSubjectAccessReview, so that no run fails halfway."""
-    refusals: list[Refusal] = []
-    for permission in dict.fromkeys(needed):
-        plural, _, subresource = permission.resource.partition("/")
-        attributes = {**msgspec.structs.asdict(permission), "resource": plural, "subresource": subresource}
-        body = {
-            "apiVersion": "authorization.k8s.io/v1",
-            "kind": "SelfSubjectAccessReview",
-            "spec": {"resourceAttributes": attributes},
-        }
-        try:
-            data = rest.post("/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", body)
-            allowed = msgspec.json.decode(data, type=_Review).status.allowed
-        except (RestError, msgspec.MsgspecError) as error:
-            advice = "permissions could not be checked: check the kubeconfig"
-            return [*refusals, Refusal("SelfSubjectAccessReview", str(error), advice)]
-        if not allowed:
-            refusals.append(Refusal(ACCOUNT, f"may not {permission}", advice))
-    return refusals
+    permissions = list(dict.fromkeys(needed))
+    try:
+        answers = map_in_threads(partial(_is_allowed, rest), permissions, PARALLEL_REVIEWS)
+    except (RestError, msgspec.MsgspecError) as error:
+        return [
+            Refusal("SelfSubjectAccessReview", str(error), "permissions could not be checked: check the kubeconfig")
+        ]
+    missing = (permission for permission, is_allowed in zip(permissions, answers, strict=True) if not is_allowed)
+    return [Refusal(ACCOUNT, f"may not {permission}", advice) for permission in missing]
+
+
+def _is_allowed(rest: Rest, permission: Permission) -> bool:
+    plural, _, subresource = permission.resource.partition("/")
+    attributes = {**msgspec.structs.asdict(permission), "resource": plural, "subresource": subresource}
+    body = {
+        "apiVersion": "authorization.k8s.io/v1",
+        "kind": "SelfSubjectAccessReview",
+        "spec": {"resourceAttributes": attributes},
+    }
+    data = rest.post("/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", body)
+    return msgspec.json.decode(data, type=_Review).status.allowed
 
 
 def require_confirmation(disposable: bool, provider: str, context: str | None, named: bool) -> list[Refusal]:

@@ -28,7 +28,19 @@ from evenkeel.chaos.prove.run.repair import Repairer
 from evenkeel.chaos.prove.run.traffic import PlanTraffic
 from evenkeel.kube.clusters.nodes.pod_filter import LOSS_S
 from tests.chaos.prove.applications import application, service
-from tests.chaos.prove.trials import END, START, Failing, fault, journey, new_pod, old_pod, requests, result_of, trial
+from tests.chaos.prove.trials import (
+    END,
+    START,
+    Failing,
+    Rehearsal,
+    fault,
+    journey,
+    new_pod,
+    old_pod,
+    requests,
+    result_of,
+    trial,
+)
 
 WEB, API, DB = "shop/web", "shop/api", "shop/db"
 SHOP = application(*map(service, (WEB, API, DB)), calls=f"{WEB}>{DB}")
@@ -404,3 +416,39 @@ def test_a_pod_in_a_crash_loop_does_not_get_its_time_to_start_twice(restarts: li
     traffic.pods = lambda: [old_pod(WEB, restarts=restarts)]
     running.watch(SHOP, KILL, 0, 80, 0, lifted=20)
     assert any(WEB in wait.args[0] for wait in traffic.wait_until_steady.call_args_list) is is_awaited
+
+
+@pytest.mark.parametrize(("fails_until", "is_stalled"), [(25, False), (inf, True)], ids=["for a while", "for good"])
+def test_work_is_stalled_only_if_the_latest_calls_that_have_had_their_time_are_lost(
+    manual_clock, fails_until: float, is_stalled: bool
+) -> None:
+    def settle(until, patience_s, since):
+        manual_clock.time += patience_s
+        return Settlement(5, sum(since <= at <= until and at < fails_until for at in range(60)), "")
+
+    client = MagicMock(accepted=lambda since: list(range(since, 60)), settle=settle)
+    client.name, manual_clock.time = "buy", 60
+    assert bool(PlanTraffic.stalled(MagicMock(_journeys=[client]), {"buy": 5}, 0)) is is_stalled
+    assert manual_clock.time < 70
+
+
+@pytest.mark.parametrize(
+    ("kind", "stalled", "spared"),
+    [(Scenario.POD, ["buy"], {Stage.GONE, Stage.LOST_RESPONSES}), (Stage.CRASH, [], {Stage.PROCESS})],
+    ids=["its work stops without a dependency", "it can't restart"],
+)
+def test_faults_that_could_only_show_known_damage_are_listed_as_not_tested(kind, stalled, spared) -> None:
+    def record(planned):
+        if planned.kind is not kind or (DB if stalled else WEB) not in planned.victims:
+            return trial(planned, requests(WEB), requests(DB), journey())
+        if stalled:
+            damage = {"resumed": {"buy": WEB}, "stalled": stalled, "work": {"buy": Settlement(19, 4, "")}}
+            return trial(planned, requests(WEB), requests(DB), journey(), **damage)
+        return trial(planned, requests(WEB, Failing(1)), requests(DB), restarted={WEB: True})
+
+    run = Rehearsal(application(service(WEB), service(DB), calls=f"{WEB}>{DB}", is_whole=True)).run(record)
+    assert {each.test.kind for each in run.untested if "fix that first" in each.reason} == spared
+    assert (spared.isdisjoint(each.kind for each in run.faults if each.tests[0].service == WEB), run.exit_code) == (
+        True,
+        1,
+    )

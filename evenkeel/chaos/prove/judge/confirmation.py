@@ -42,6 +42,7 @@ class Weaknesses:
     suspected: dict[PlannedTest, list[Occurrence]] = field(default_factory=dict)  # their faults are to be repeated
     alone: set[PlannedTest] = field(default_factory=set)  # tests that must not share a fault with other victims
     losses: Losses = field(default_factory=Losses)
+    stalling: set[tuple[str, str]] = field(default_factory=set)  # each caller whose work stops, with what it had lost
     _unconfirmed: list[Weakness] = field(default_factory=list)
     # By the index of a shared fault, those of its victims that showed nothing when they were hit alone.
     _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))
@@ -145,6 +146,8 @@ class Weaknesses:
 
     def _confirm(self, application: Application, occurrence: Occurrence) -> None:
         self.confirmed.append(self.complete(application, occurrence))
+        if occurrence.is_stalled and not occurrence.weakness.accepted_by:
+            self.stalling.add((occurrence.weakness.service, occurrence.test.dependency or occurrence.test.service))
         if occurrence.requests is not None and occurrence.requests.is_users and not occurrence.requests.entries:
             # The client is the user's own code, and it is unknown which services it calls. Its failures would put all
             # victims of a shared fault under suspicion. So later faults on the weak service, and on the victim that

@@ -332,7 +332,8 @@ class Findings:
         for call in self.with_lessons(application).calls:
             stages = map(call.test, (application.loss_stage(call), Stage.LOST_RESPONSES))
             for abrupt in (of_workload for stage in stages for of_workload in application.by_workload(stage)):
-                if call.breaks_caller and self.pending([abrupt]) and abrupt not in self.weaknesses.suspected:
+                is_broken = call.breaks_caller or call.ends in self.weaknesses.stalling
+                if is_broken and self.pending([abrupt]) and abrupt not in self.weaknesses.suspected:
                     reason = "it already stays broken after another fault on that dependency; fix that first"
                     self.unmeasured[abrupt] = Untested(abrupt, Omission.UNSUPPORTED, reason)
 

@@ -454,18 +454,22 @@ class PlanTraffic:
         """Return the journeys whose new work is lost, can't be checked, or is not accepted at all.
 
         `samples` says, by the name of a journey, how many calls after the time `since` to wait for before the check.
-        The work of the `hurried` journeys gets little time.
+        Their work has `SAMPLE_TIMEOUT_S` from its acceptance, or less if the journey is `hurried`.
         """
         journeys = [journey for journey in self._journeys if journey.name in samples]
         wait_until(
             lambda: all(len(journey.accepted(since)) >= samples[journey.name] for journey in journeys), SAMPLE_TIMEOUT_S
         )
-        new = {
-            journey.name: journey.settle(
-                clock.now(), RECHECK_PATIENCE_S if journey.name in hurried else SAMPLE_TIMEOUT_S, since
-            )
-            for journey in journeys
-        }
+
+        def settle_sample(journey: Journey) -> Settlement:
+            size, accepted = samples[journey.name], journey.accepted(since)
+            aged = [at for at in accepted if at + SAMPLE_TIMEOUT_S <= clock.now() + RECHECK_PATIENCE_S]
+            if len(aged) >= size:  # the latest calls that have had most of their time already
+                return journey.settle(aged[-1], RECHECK_PATIENCE_S, aged[-size])
+            patience_s = RECHECK_PATIENCE_S if journey.name in hurried else SAMPLE_TIMEOUT_S
+            return journey.settle(clock.now(), patience_s, min(accepted[-size:], default=since))
+
+        new = {journey.name: settle_sample(journey) for journey in journeys}
         return {name for name, work in new.items() if work.lost or work.problem or not work.accepted}
 
     @property
