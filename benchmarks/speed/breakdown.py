@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from evenkeel.base.result.model import parse_timestamp
+from evenkeel.chaos.faults.pods.rolling_update import RollingUpdate
 from evenkeel.chaos.history import history_file
 from evenkeel.chaos.history.history import History
 from evenkeel.chaos.history.pod_lives import PodLife
@@ -38,6 +39,7 @@ class Step(Enum):
     RECOVERY = CLUSTER, "from an injection to the last change of a pod or node"
     RETURN = CLUSTER, "from a rollback to the last change of a pod or node"
     HOLD = HOLDING, "faults that last for a set time"
+    TRIAL = WAITING, "the start of a rollout, which waits until one new pod has stayed healthy"
     QUIET = WAITING, "after that last change, until the rollback"
     HEALTH = WAITING, "after the rollback, until the cluster counts as healthy"
     WATCH = WAITING, "watching for late damage"
@@ -168,7 +170,7 @@ def _fault(history: History) -> Activity:
     healthy = min(times.healthy, ended)
     ends = [
         (times.injected, Step.PREFLIGHT),
-        (in_place, Step.INJECTION),
+        (in_place, Step.TRIAL if history.experiment.fault == RollingUpdate.id else Step.INJECTION),
         (times.rollback_started, Step.HOLD)
         if is_held
         else (last_change(in_place, times.rollback_started), Step.RECOVERY),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
@@ -98,6 +99,9 @@ def prove(cluster: Cluster, directory: Path, cases: Sequence[str], variant: str,
     policy = {
         key: value for key, value in yaml.safe_load(file.read_text()).items() if key not in ("extends", "budgets")
     }
+    for case in cases:  # an owner would name the page that users ask for
+        entry = json.loads((incidents.FOLDER / case / "case.json").read_text())["entry"]
+        policy["probes"].setdefault(f"{NAMESPACE}/{entry}", [{"path": "/", "timeout_s": 3, "rate": 2}])
     file.write_text(yaml.safe_dump(policy))
     command = ["evenkeel", "prove", f"-n{NAMESPACE}", f"--context={cluster.name}", f"--policy={file}", "--run-dir=run"]
     with _installed(cluster, cases, variant):

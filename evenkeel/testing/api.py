@@ -354,7 +354,9 @@ class Chaos:
     def _client[AnyClient: Client](self, client: AnyClient) -> AbstractContextManager[AnyClient]:
         return self._with_check.expect(f"client {client.name}", running(client, self._clients, self._faults))
 
-    def probe(self, service: str, request: str | None = None) -> AbstractContextManager[Client]:
+    def probe(
+        self, service: str, request: str | None = None, *, in_flight: bool = False
+    ) -> AbstractContextManager[Client]:
         """Send requests to a Service from a pod in the cluster during a `with` statement, and yield a `Client`.
 
         Each HTTP request is sent in three ways: on new connections, on kept-alive connections without retries, and in a
@@ -370,10 +372,12 @@ class Chaos:
                 need not be defined in the policy. By default, all of the policy's probes for the Service are sent. If
                 the policy has none, `GET /` is sent if the Service responds to that, and otherwise the Service's health
                 check.
+            in_flight: Send a slow request often enough that about one is always running on a kept-alive connection. A
+                pod that stops without waiting for its requests then fails some.
         """
         __tracebackhide__ = True
         self._before_fault()
-        return self._client(ProbeClient(self._settings, self._qualified(service), request))
+        return self._client(ProbeClient(self._settings, self._qualified(service), request, in_flight=in_flight))
 
     def _qualified(self, service: str) -> str:
         if "/" in service:

@@ -29,7 +29,8 @@ from evenkeel.testing.clients import Client
 class ProbeClient(Client):
     """The requests of a probe pod to the Service NAMESPACE/NAME."""
 
-    def __init__(self, settings: Settings, service: str, request: str | None) -> None:
+    def __init__(self, settings: Settings, service: str, request: str | None, *, in_flight: bool = False) -> None:
+        self._in_flight = in_flight
         self._settings = settings
         self._service = service
         self._request = request
@@ -43,8 +44,17 @@ class ProbeClient(Client):
             # Under a fault, a wait for the first success would hide the outage.
             sender = self._source = self._probes = self._choose(warm_up_s=0 if disturbed else WARM_UP_S)
             sender.start()
+            began = self._await_first_calls(sender, disturbed=disturbed)
+            copies = (service_requests.in_flight_copy(sent.probe, sent.history.calls) for sent in sender.requests())
+            if self._in_flight and (added := list(filter(None, copies))):
+                sender.send_from_pods([*sender.inside, *added])
+                began = self._await_first_calls(sender, disturbed=disturbed)
         except (ClusterError, ProbeError, RefusedError) as error:
             raise pytest.fail.Exception(f"probe: {error}", pytrace=False) from None
+        return began
+
+    def _await_first_calls(self, sender: Probes, *, disturbed: bool) -> float:
+        __tracebackhide__ = True
 
         def first_ends() -> list[float]:
             counted = (

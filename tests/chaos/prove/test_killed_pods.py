@@ -9,6 +9,7 @@ import pytest
 from evenkeel.base.profile.acceptance import Acceptance
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import WeaknessKind as Kind
+from evenkeel.chaos.clients.probes import service_requests
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge import reproducers
@@ -114,3 +115,30 @@ def test_the_rollback_repeats_a_kill_only_if_it_ends_a_connection_too(drops: lis
     run = Rehearsal(SHOP, Scenario.ROLLOUT)
     run.run(lambda planned: trial(planned, requests(WEB), kept(drops=drops), pods=pods))
     assert (len(run.faults), run.exit_code) == (faults, 1)
+
+
+def taking(duration_s: float, start: float = -6) -> Failing:
+    return Failing(start, outcome=ProbeOutcome.OK, status=200, duration_s=duration_s)
+
+
+@pytest.mark.parametrize(
+    ("duration_s", "reuse", "interval_s"),
+    [(0.3, True, 0.3), (0.06, True, 0.2), (0.01, True, None), (1.5, True, None), (0.3, False, None)],
+    ids=["slow", "at most five a second", "fast", "always running anyway", "new connections"],
+)
+def test_a_slow_kept_alive_request_gets_a_copy_that_is_always_running(duration_s, reuse, interval_s) -> None:
+    sent = requests(WEB, taking(duration_s), reuse=reuse, interval_s=1)
+    copy = service_requests.in_flight_copy(sent.probe, sent.history.calls)
+    assert (copy and copy.interval_s) == (interval_s and pytest.approx(interval_s))
+
+
+@pytest.mark.parametrize(
+    ("later", "is_strained"), [(taking(0.4, 5), False), (taking(0.7, 5), True), (Failing(5, 5.25), True)]
+)
+def test_a_service_that_slows_down_or_fails_does_not_bear_the_added_requests(later: Failing, is_strained: bool) -> None:
+    assert kept(later, taking(0.3)).is_strained_since(5) is is_strained
+
+
+def test_the_generated_test_of_a_cut_request_keeps_requests_in_flight() -> None:
+    [seen] = found(kept(Failing(3, 3.25, ProbeOutcome.CLOSED)), pods=[old_pod(WEB, deleted=2, exited=4)])
+    assert "in_flight=True" in reproducers.source(SHOP, seen, Settings())

@@ -7,6 +7,7 @@ in a session with cookies.
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from statistics import median
 from urllib.parse import urlsplit
 
 from msgspec.structs import replace
@@ -17,12 +18,16 @@ from evenkeel.chaos.clients.probes.default_requests import MAX_INTERVAL_S, WARM_
 from evenkeel.chaos.clients.probes.user_probes import ProbeError
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.probe import ON_PORT, Probe
 
 DEFAULT_TIMEOUT_S = 2.0
 HEALTH_INTERVAL_S = 0.25  # a database may start a process for each connection
 SESSION_INTERVAL_S = 0.5
 KEPT_ALIVE = " (kept alive)"
+IN_FLIGHT = " (in flight)"
+SLOW_REQUEST_S = 0.05  # a faster one is cut hardly more often than any request meets a closing connection
+IN_FLIGHT_INTERVAL_S = 0.2  # at least
 WITH_COOKIES = " (with cookies)"
 
 
@@ -107,6 +112,19 @@ def as_real_clients(probes: Sequence[Probe]) -> list[Probe]:
             name += f" #{sum(taken.startswith(name) for taken in named) + 1}"
         named[name] = replace(probe, name=name)
     return [variant for probe in named.values() for variant in _manners(probe)]
+
+
+def in_flight_copy(probe: Probe, calls: Sequence[Call]) -> Probe | None:
+    """Return a copy of a kept-alive probe with about one request running at all times, if its `calls` leave gaps.
+
+    Only a running request shows whether a server that stops waits for it.
+    """
+    durations_s = [call.duration_s for call in calls if call.ok]
+    if probe.outside or not (probe.reuse and durations_s) or (usual_s := median(durations_s)) < SLOW_REQUEST_S:
+        return None
+    interval_s = max(IN_FLIGHT_INTERVAL_S, usual_s)
+    name = probe.name.removesuffix(KEPT_ALIVE) + IN_FLIGHT
+    return replace(probe, name=name, interval_s=interval_s) if interval_s < probe.interval_s else None
 
 
 def _manners(probe: Probe) -> Iterator[Probe]:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from math import inf
 from statistics import median
 
-from evenkeel.chaos.clients.probes.service_requests import is_by_name
+from evenkeel.chaos.clients.probes.service_requests import IN_FLIGHT, SLOW_REQUEST_S, is_by_name
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.pod_lives import WATCH_DELAY_S, PodLife
 from evenkeel.chaos.history.sample import ProbeOutcome, Sample
@@ -16,7 +16,6 @@ from evenkeel.chaos.prove.plan.durations import PROPAGATION_S
 from evenkeel.report.wording import count
 
 EXIT_REPORT_S = 3.0  # from a container's exit until the API shows it
-SLOW_REQUEST_S = 0.05  # a faster one is cut hardly more often than any request meets a closing connection
 _RESPONSES = (*REJECTIONS, ProbeOutcome.NOT_SERVING, ProbeOutcome.OK)  # a pod was reached, and responded
 
 
@@ -113,7 +112,8 @@ class Replacement:
 
         Only a running request shows whether such a server waits for it.
         """
-        return not self._killed and any(
+        had_requests_in_flight = any(requests.name.endswith(IN_FLIGHT) for requests in self.trial.of([self.service]))
+        return not (self._killed or had_requests_in_flight) and any(
             SLOW_REQUEST_S <= median(call.duration_s for call in self.trial.calls(requests)) < probe.interval_s
             for requests in self.trial.of([self.service])
             if (probe := requests.probe) and self._drops(requests) and not self.trial.failures(requests)

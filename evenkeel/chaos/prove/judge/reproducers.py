@@ -13,6 +13,7 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Invariant, PlannedTest, Stage, Weakness
 from evenkeel.base.result.plan import WeaknessKind as Kind
 from evenkeel.base.wording import relative_path
+from evenkeel.chaos.clients.probes.service_requests import IN_FLIGHT
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove.judge.invariants import MIN_HARM_S
 from evenkeel.chaos.prove.judge.trial import FLAPPING_S, Occurrence
@@ -196,7 +197,9 @@ def _with_client(application: Application, occurrence: Occurrence, settings: Set
         needs_requests = procedure.is_held or procedure.restarts_container or _is_restart_of_other(occurrence)
         return _block(_call("probe", service.row.name), lines) if needs_requests and service.app.service else lines
     if requests.probe is not None:
-        client = _call("probe", requests.probe.service, requests.probe.request)
+        is_cut = occurrence.weakness.kind is Kind.CUT_AT_SHUTDOWN and requests.probe.reuse
+        in_flight = is_cut or requests.name.endswith(IN_FLIGHT) or ""
+        client = _call("probe", requests.probe.service, requests.probe.request, in_flight=in_flight)
     elif requests.journey:
         client = f"chaos.journey({_path(requests.journey)})"
     else:

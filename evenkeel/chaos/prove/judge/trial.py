@@ -30,6 +30,7 @@ NOISE_FACTOR = 3  # failures count only if there are this many times more than t
 FLAPPING_S = 15.0
 FLAPPING_CALLS = 60
 MOST = 0.8
+NOTICEABLE_S = 0.25  # a faster call shows no strain
 REJECTIONS = (ProbeOutcome.STATUS, ProbeOutcome.CONTENT)  # a pod has responded, but not as it should
 
 
@@ -81,6 +82,13 @@ class Requests:
     @property
     def is_throttled(self) -> bool:
         return self.was_throttled_since(self.history.end - CLIENT_STEADY_S)
+
+    def is_strained_since(self, start: float) -> bool:
+        """Return whether calls since then were throttled, have failed, or took twice as long as any before."""
+        before_s = (call.duration_s for call in self.history.calls if call.ok and call.end < start)
+        slow_s = max(NOTICEABLE_S, 2 * max(before_s, default=inf))
+        is_worse = any(not call.ok or call.duration_s > slow_s for call in self.started_between(start, inf))
+        return is_worse or self.was_throttled_since(start)
 
     def started_between(self, start: float, end: float) -> list[Call]:
         return [call for call in self.history.calls if start <= call.start <= end]

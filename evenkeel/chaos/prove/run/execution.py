@@ -130,6 +130,9 @@ class Executor:
             traffic.keep_sending(application.nodes_of(fault))
             if fault.scenario is None:
                 stack.enter_context(traffic.with_locust())
+            if fault.procedure.is_planned:
+                tested = {test.service for test in fault.tests}
+                stack.enter_context(traffic.in_flight(tested, application.nodes_of(fault)))
             steady = self._baseline(application, long=long_baseline)
             self._require_no_throttling(application, fault)
             self._require_journeys(application, fault, steady)

@@ -46,6 +46,7 @@ from evenkeel.chaos.history.follower import Follower
 from evenkeel.chaos.history.pod_lives import PodLife, PodLives
 from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.prove.judge.trial import Requests
+from evenkeel.chaos.prove.plan.durations import CLIENT_STEADY_S
 from evenkeel.chaos.prove.plan.model import Application, Clients, Lane
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.rest import Rest, resource_path
@@ -102,6 +103,7 @@ class PlanTraffic:
         self._reading = _LatestReading()
         self._services_by_port: dict[int, str] = {}
         self._locust: UserTraffic | None = None
+        self._in_flight: Probes | None = None
         self._stack = ExitStack()
         self._probes = probes.patient(self.context, [])
         self._stack.callback(lambda: self._probes.stop())
@@ -299,6 +301,21 @@ class PlanTraffic:
         with running(probes.patient(self.context, real)):
             yield
 
+    @contextmanager
+    def in_flight(self, services: Collection[str], avoided: Collection[str]) -> Iterator[None]:
+        """Keep a slow request to each of the services running, unless one of them does not bear that."""
+        own = [requests for requests in self.requests() if requests.service in services]
+        copies = (service_requests.in_flight_copy(sent.probe, sent.history.calls) for sent in own if sent.probe)
+        with ExitStack() as stack:
+            if (added := list(filter(None, copies))) and placements.candidates(self.context, avoided):
+                self._in_flight = stack.enter_context(running(probes.patient(self.context, added, avoided)))
+                stack.callback(setattr, self, "_in_flight", None)
+                started = clock.now()
+                clock.sleep(CLIENT_STEADY_S)
+                if any(sent.is_strained_since(started) for sent in self.requests() if sent.service in services):
+                    stack.close()
+            yield
+
     def try_bursts(self) -> None:
         """Find the journeys that can have bursts of overlapping calls, by trying a burst of each without a fault."""
         candidates = [journey for journey in self._journeys if journey.can_overlap]
@@ -343,7 +360,7 @@ class PlanTraffic:
             yield
 
     def requests(self) -> list[Requests]:
-        oldest = self._since - HANG_S
+        oldest, in_flight = self._since - HANG_S, self._in_flight
         found = [
             Requests(
                 series.probe.name,
@@ -352,7 +369,7 @@ class PlanTraffic:
                 series.probe,
                 throttled=[sample.scheduled for sample in series.throttled],
             )
-            for series in self._reading.of(self._probes)
+            for series in (*self._reading.of(self._probes), *(in_flight.requests() if in_flight else ()))
             if self._shows(service := self._rows.get(series.probe.service, ""))
         ]
         found += [
