@@ -59,6 +59,7 @@ def map_in_threads[T, R](function: Callable[[T], R], items: Sequence[T], threads
     try:
         pending = set(results)
         while pending:
+            clock.check_interruptions()
             done, pending = wait(pending, timeout=SIGNAL_POLL_S, return_when=FIRST_EXCEPTION)
             for future in done:
                 future.result()
@@ -80,8 +81,7 @@ def meanwhile(function: Callable[[], object]) -> Iterator[None]:
 
     Thread(target=copy_context().run, args=[work], daemon=True).start()
     yield
-    while not wait([result], timeout=SIGNAL_POLL_S).done:
-        pass
+    _await_all([result])
     result.result()
 
 
@@ -90,6 +90,13 @@ def run_concurrently[T, R](function: Callable[[T], R], items: Sequence[T]) -> di
 
     The first exception is raised only after all calls have ended.
     """
-    with ThreadPoolExecutor(max(1, len(items))) as pool:
-        futures = {item: pool.submit(function, item) for item in items}
+    pool = ThreadPoolExecutor(max(1, len(items)))
+    futures = {item: pool.submit(function, item) for item in items}
+    pool.shutdown(wait=False)
+    _await_all(list(futures.values()))
     return {item: future.result() for item, future in futures.items()}
+
+
+def _await_all[T](futures: Sequence[Future[T]]) -> None:
+    while wait(futures, timeout=SIGNAL_POLL_S).not_done:
+        clock.check_interruptions()

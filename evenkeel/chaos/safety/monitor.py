@@ -65,6 +65,7 @@ class Monitor:
         self._protected: list[None] = []
         self._may_interrupt = self._needs_signal = False
         self._cancelled = False
+        self._worker = workers.current()
 
     @contextmanager
     def interrupting(self) -> Iterator[None]:
@@ -77,7 +78,7 @@ class Monitor:
             if self._needs_signal:
                 previous = signal.signal(STOP_SIGNAL, self._interrupt)
                 stack.callback(signal.signal, STOP_SIGNAL, previous or signal.SIG_DFL)
-            elif workers.current():
+            elif self._worker:
                 stack.enter_context(clock.interruptible(self._interrupt))
             self._may_interrupt = True
             try:
@@ -107,8 +108,13 @@ class Monitor:
 
     def stop(self, message: str) -> None:
         """Raise `Stopped` for a condition that the experiment itself has seen to be met."""
-        self.trigger = self.trigger or Trigger(message, met=True, at=clock.now())
+        self._note(Trigger(message, met=True, at=clock.now()))
         self.check()
+
+    def _note(self, trigger: Trigger) -> None:
+        self.trigger = self.trigger or trigger
+        if self._worker:
+            self._worker.on_stop()
 
     def check(self) -> None:
         if self.trigger is not None or self._cancelled:
@@ -137,7 +143,7 @@ class Monitor:
                 return
         if ended.is_set() or self.trigger is not None:
             return
-        self.trigger = trigger
+        self._note(trigger)
         left = threading.Event()
 
         def roll_back_if_late() -> None:

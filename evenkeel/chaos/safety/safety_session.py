@@ -19,7 +19,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, suppress
 
 from evenkeel.base.timing import clock
-from evenkeel.chaos.safety import earlier_runs, interrupt, lease, lever, records, run_namespace
+from evenkeel.chaos.safety import earlier_runs, interrupt, lease, lever, records, run_namespace, workers
 from evenkeel.chaos.safety.guard import Guard, GuardError
 from evenkeel.chaos.safety.heal import HealResult, heal
 from evenkeel.chaos.safety.journal import ENDING_ROLE, RUNNER_ROLE, Journal, JournalError
@@ -88,6 +88,12 @@ class SafetySession:
         """Start a watchdog on the journal. Raises `GuardError`."""
         self.guard = Guard(self.journal, self._before_change)
         self.guard.start()
+
+    def keep_watchdog(self) -> None:
+        """Start another watchdog if the first was killed. Raises `GuardError`."""
+        with self._lock:
+            if not self.guard.alive:
+                self.start_watchdog()
 
     def acquire_lease(self, rest: Rest) -> None:
         """Acquire or renew the run's Lease. Call this before each experiment, because a fault may have deleted it.
@@ -192,6 +198,13 @@ def prepare_start(cluster: Cluster) -> None:
         _healed.add(cluster_key(cluster))
 
 
+def left_by_worker(cluster: Cluster) -> list[str]:
+    """Describe the changes of this thread's worker that are not rolled back."""
+    worker, session = workers.current(), _sessions.get(cluster_key(cluster))
+    pending = session.journal.pending() if session else []
+    return [entry.rollback.text for entry in pending if worker and entry.id in worker.entries]
+
+
 def holds_lease(cluster: Cluster) -> bool:
     session = _sessions.get(cluster_key(cluster))
     return session is not None and bool(session.lease.taken)
@@ -201,8 +214,7 @@ def for_cluster(cluster: Cluster) -> SafetySession:
     """Return the cluster's session with a running watchdog. This raises what `SafetySession` raises."""
     key = cluster_key(cluster)
     session = _sessions.get(key) or SafetySession(cluster)
-    if not session.guard.alive:  # the watchdog was killed, so start another on the same journal
-        session.start_watchdog()
+    session.keep_watchdog()
     _sessions[key] = session
     return session
 

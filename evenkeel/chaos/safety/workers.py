@@ -7,7 +7,7 @@ the workers victims that can't affect each other.
 from __future__ import annotations
 
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
@@ -17,6 +17,7 @@ _thread = threading.local()
 @dataclass(eq=False)
 class Worker:
     causes: Sequence[str]  # why the run ends, once it does; only the main thread gets signals
+    on_stop: Callable[[], None]  # called from any thread when a stop condition of its block triggers
     entries: set[int] = field(default_factory=set)  # what it has recorded in the journal
     _is_ending: bool = False
 
@@ -33,9 +34,9 @@ def current() -> Worker | None:
 
 
 @contextmanager
-def working(causes: Sequence[str]) -> Iterator[None]:
+def working(causes: Sequence[str], on_stop: Callable[[], None]) -> Iterator[None]:
     """Make this thread a worker, which is interrupted once another thread has added to `causes`."""
-    _thread.worker = Worker(causes)
+    _thread.worker = Worker(causes, on_stop)
     try:
         yield
     finally:

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.timing import clock
-from evenkeel.base.timing.waiting import wait_until
+from evenkeel.base.timing.waiting import run_concurrently, wait_until
 from evenkeel.chaos.context.aim import NamedNode
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment import runner
@@ -85,20 +85,30 @@ def test_an_interrupt_rolls_all_faults_back_at_once(api, drains):
     assert [block.run.problems for block in drains.blocks.values()] == [["interrupted by SIGTERM"]] * 2
 
 
-def test_nothing_is_changed_after_an_interrupt(api, drains):
-    drains.background.interrupt("SIGINT")
-    with pytest.raises(AssertionError):
-        drains.start("worker-1", 600)
-    assert [change for change in api.changed if "/nodes/" in change] == []
+def test_an_interrupt_ends_a_wait_for_other_threads(drains):
+    released = threading.Event()
+    drains.background.start(FAULT, lambda _: run_concurrently(lambda _: released.wait(60), [1]))
+    drains.background.close("SIGINT")
+    assert not released.is_set()
+    assert any(thread.name.startswith("ThreadPoolExecutor") for thread in threading.enumerate())
+    released.set()
 
 
-def test_a_stop_condition_interrupts_a_block_that_waits(api, drains):
+def test_a_stop_condition_rolls_back_the_faults_of_all_lanes_and_lets_none_start(api, drains):
     firing = threading.Event()
     drains.start("worker-1", 600, StopCondition("alert", lambda: "firing" if firing.is_set() else ""))
+    drains.start("worker-2", 600)
     firing.set()
-    assert wait_until(lambda: not api.cordoned(), 1)
-    drains.background.wait()
-    assert drains.blocks["worker-1"].run.trigger.condition == "alert"
+    assert wait_until(lambda: not api.cordoned(), 2)
+    changes = [change for change in api.changed if "/nodes/" in change]
+    with pytest.raises(AssertionError):
+        drains.start("worker-3", 600)
+    assert [change for change in api.changed if "/nodes/" in change] == changes
+    assert (drains.blocks["worker-1"].run.trigger.condition, drains.blocks["worker-1"].run.interrupted) == (
+        "alert",
+        False,
+    )
+    assert drains.blocks["worker-2"].run.interrupted
 
 
 def test_a_slow_rollback_keeps_no_other_fault_in_place(api, drains, monkeypatch):

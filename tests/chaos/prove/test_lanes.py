@@ -12,6 +12,8 @@ from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.chaos.prove.plan import lanes
 from evenkeel.chaos.prove.plan.lanes import Running
 from evenkeel.chaos.prove.plan.model import Clients
+from evenkeel.chaos.prove.plan.next_step import reason_to_abort
+from evenkeel.chaos.result import UNKNOWN, Result
 from tests.chaos.prove.applications import application, cell, plan, service
 from tests.chaos.prove.trials import Failing, concluded, fault, refused, requests, result_of, trial
 
@@ -120,3 +122,20 @@ def test_a_fault_that_other_lanes_may_have_starved_runs_again_without_them(sent,
     findings = findings_after(trial(rollout, sent, has_overlapped=True, cpu_wait=cpu_wait))
     assert (findings.pending(rollout.tests), findings.exclusive) == (list(rollout.tests), set(rollout.tests))
     assert findings.weaknesses.suspected == {}
+
+
+@pytest.mark.parametrize(
+    ("minutes", "is_aborted"), [((0, 0, 0, 0), False), ((0, 2, 4, 6), True)], ids=["once", "often"]
+)
+def test_a_mishap_that_hits_all_lanes_at_once_counts_once(minutes, is_aborted):
+    results = [
+        Result(
+            name="pod-kill",
+            fault="F-01",
+            verdict=UNKNOWN,
+            started=f"2026-01-31T09:0{minute}:00Z",
+            finished=f"2026-01-31T09:0{minute + 1}:00Z",
+        )
+        for minute in minutes
+    ]
+    assert bool(reason_to_abort(results, is_namespace=True)) is is_aborted

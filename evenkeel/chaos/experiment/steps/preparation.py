@@ -31,7 +31,7 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
 from evenkeel.chaos.faults.observers import pollers
 from evenkeel.chaos.history.observer import Observer
-from evenkeel.chaos.safety import lever, portable, preflight, records, run_namespace, safety_session
+from evenkeel.chaos.safety import lever, portable, preflight, records, run_namespace, safety_session, workers
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.lease import LeaseBusyError
@@ -353,7 +353,8 @@ def start_watchdog(run: ExperimentRun) -> None:
     try:
         if run.session is None:  # a nested block uses the session of the enclosing block
             run.session = safety_session.for_cluster(cluster)
-            run.session.guard.begin()
+            if workers.current() is None:  # the fault of another worker may not have noticed an intervention yet
+                run.session.guard.begin()
             run.session.acquire_lease(run.context.rest)
         if run.fault.requirements.capabilities:
             cluster.check_node_access(read_only=False)

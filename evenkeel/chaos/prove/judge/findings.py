@@ -6,6 +6,7 @@ import dataclasses
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
+from math import inf
 
 from msgspec.structs import replace
 
@@ -68,6 +69,7 @@ class Findings:
     tested_by: dict[str, str] = field(default_factory=dict)  # by service, the real request that a fault has measured
     unsteady: set[str] = field(default_factory=set)  # services that have failed before a fault
     overloads: int = 0
+    _overloaded_until: float = -inf
     _conclusions: list[Conclusion] = field(default_factory=list)
     _results: list[Result] = field(default_factory=list)  # of `_conclusions`, without the checks for weaknesses
     _blackholed: dict[tuple[str, str], ServiceCall] = field(default_factory=dict)  # the calls that have had a blackhole
@@ -204,6 +206,8 @@ class Findings:
         has_new_weakness = any(self.weaknesses.known(occurrence.weakness) is None for occurrence in occurrences)
         is_news = shown.result().verdict is FAIL or has_new_weakness
         if is_news and (overload := control_group.overload(trial, application)):
+            self.overloads += not trial.has_overlapped or trial.injected > self._overloaded_until  # once for all lanes
+            self._overloaded_until = trial.ended
             self._discard(fault, shown, f"the cluster was overloaded: {overload}")
             return
 
@@ -361,7 +365,6 @@ class Findings:
 
         Its tests get another fault with fewer victims, unless they have had too many attempts.
         """
-        self.overloads += 1
         self._unclear.update(fault.tests)
         # An overload halves the number of workloads that may start pods at once. That does not shrink a packet filter,
         # which starts no pods, so each of its tests gets a fault of its own.

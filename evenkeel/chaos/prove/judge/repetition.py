@@ -11,11 +11,13 @@ from msgspec import structs
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import WeaknessKind
 from evenkeel.chaos.clients.traffic import outages
+from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge import diagnosis
-from evenkeel.chaos.prove.judge.trial import Occurrence, Requests, Trial
+from evenkeel.chaos.prove.judge.trial import Occurrence, Requests, Trial, outcome
 from evenkeel.chaos.prove.plan.durations import LONG_BASELINE_S, PROPAGATION_S
 from evenkeel.chaos.prove.plan.model import Application
 
+_SLOW = (ProbeOutcome.TIMEOUT, ProbeOutcome.OK, ProbeOutcome.OTHER)  # a failure that is OK was late
 _TIED_TO_A_POD = (WeaknessKind.CUT_AT_SHUTDOWN, WeaknessKind.READY_TOO_EARLY)
 
 
@@ -30,6 +32,8 @@ def is_repeated_by_rollback(application: Application, trial: Trial, occurrence: 
         return False
     if requests is None or occurrence.weakness.kind not in _TIED_TO_A_POD:
         return False
+    if trial.has_overlapped and any(outcome(call) in _SLOW for call in trial.failures(requests)):
+        return False  # the faults of other lanes may have taken the CPU
     if occurrence.is_faint and _longest_success_s(trial, requests) < LONG_BASELINE_S:
         return False  # so few failures may be noise
     # The rollback begins while the last pod of the first revision may still be stopping.

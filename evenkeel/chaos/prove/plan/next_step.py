@@ -10,6 +10,7 @@ from evenkeel.chaos.result import PASS, Result
 
 MAX_FAULTS_IN_VAIN = 2  # the run ends after this many faults in a row could not start
 MAX_OVERLOADS = 4  # the run ends after this many faults in a row overloaded the cluster
+STOPPED = "a stop condition ended an earlier fault"
 OVERLOADED = "the cluster stays overloaded; give it more CPU, or test fewer services at a time"
 
 
@@ -40,8 +41,18 @@ def reason_to_abort(results: Sequence[Result], *, is_namespace: bool) -> str:
     run. A result has `starvation` if its fault overloaded the cluster.
     """
     if results[-1].stop_reason and is_namespace:
-        return "a stop condition ended an earlier fault"
+        return STOPPED
+    results = _in_a_row(results)
     if sum(result.injected is None for result in results[-MAX_FAULTS_IN_VAIN:]) == MAX_FAULTS_IN_VAIN:
         return f"{MAX_FAULTS_IN_VAIN} faults in a row could not start"
     overloads = sum(bool(result.starvation) and result.verdict != PASS for result in results[-MAX_OVERLOADS:])
     return OVERLOADED if overloads == MAX_OVERLOADS else ""
+
+
+def _in_a_row(results: Sequence[Result]) -> list[Result]:
+    """Leave out the faults that ran beside a later one, because one mishap hits all lanes."""
+    kept: list[Result] = []
+    for result in reversed(results):
+        if not (kept and result.finished and kept[0].started and result.finished > kept[0].started):
+            kept.insert(0, result)
+    return kept

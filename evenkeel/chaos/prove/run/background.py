@@ -14,6 +14,8 @@ from evenkeel.chaos.prove.plan.lanes import MAX_LANES, Running
 from evenkeel.chaos.prove.plan.model import PlannedFault
 from evenkeel.chaos.safety import interrupt, workers
 
+STOPPED = "the stop condition of another fault"
+
 
 @dataclass(eq=False)
 class Job:
@@ -24,6 +26,7 @@ class Job:
     on_change: Callable[[], None] = lambda: None
     started: float = field(default_factory=clock.now)
     is_injected: bool = True
+    causes: list[str] = field(default_factory=list)  # why it is interrupted
 
     def note_rollback(self) -> None:
         self.is_injected = False
@@ -31,12 +34,13 @@ class Job:
 
 
 class Background:
-    """Its methods are for the main thread, apart from `interrupt`."""
+    """Its methods are for the main thread."""
 
     def __init__(self) -> None:
         self._pool = ThreadPoolExecutor(MAX_LANES, thread_name_prefix="lane")
         self._jobs: dict[Job, Future[None]] = {}
-        self._causes: list[str] = []
+        self._unfinished: list[Job] = []  # a job is here before its thread starts
+        self.is_stopped = False  # a stop condition has triggered, and no further fault may start
         self._changed = Event()
 
     @property
@@ -46,20 +50,26 @@ class Background:
             Running(job.fault, max(0.0, job.started + job.fault.seconds - now), job.is_injected) for job in self._jobs
         ]
 
-    @property
-    def is_interrupted(self) -> bool:
-        return bool(self._causes)
-
     def start(self, fault: PlannedFault, run: Callable[[Job], None]) -> None:
         job = Job(fault, on_change=self._changed.set)
         for other in self._jobs:
             other.overlapping.update(fault.lane)
             job.overlapping.update(other.fault.lane)
 
-        def work() -> None:
-            with workers.working(self._causes), interrupt.graceful_shutdown():
-                run(job)
+        def stop_others() -> None:
+            self.is_stopped = True
+            self._interrupt(STOPPED, spared=job)
 
+        def work() -> None:
+            try:
+                with workers.working(job.causes, stop_others), interrupt.graceful_shutdown():
+                    run(job)
+            finally:
+                self._unfinished.remove(job)
+
+        self._unfinished.append(job)
+        if self.is_stopped:
+            job.causes.append(STOPPED)
         self._jobs[job] = self._pool.submit(contextvars.copy_context().run, work)
         self._jobs[job].add_done_callback(lambda _: self._changed.set())
 
@@ -73,12 +83,12 @@ class Background:
             if error is not None and not isinstance(error, interrupt.Interrupted):
                 raise error
 
-    def interrupt(self, cause: str) -> None:
-        """Have all faults rolled back at once. Their results name the first `cause`."""
-        self._causes.append(cause)
+    def _interrupt(self, cause: str, spared: Job | None = None) -> None:
+        for job in tuple(self._unfinished):
+            if job is not spared:
+                job.causes.append(cause)
 
     def close(self, cause: str) -> None:
-        """Interrupt the jobs that still run, and wait for them."""
-        if self._jobs:
-            self.interrupt(cause)
+        """Have the faults that still run rolled back at once, and wait for that. Their results name the `cause`."""
+        self._interrupt(cause)
         self._pool.shutdown()

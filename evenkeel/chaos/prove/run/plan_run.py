@@ -51,7 +51,7 @@ from evenkeel.chaos.prove.plan.dependency_observation import (
     unknown_calls,
 )
 from evenkeel.chaos.prove.plan.model import Application, Lane, Plan, PlannedFault
-from evenkeel.chaos.prove.plan.next_step import End, Watch, next_step, reason_to_abort
+from evenkeel.chaos.prove.plan.next_step import STOPPED, End, Watch, next_step, reason_to_abort
 from evenkeel.chaos.prove.plan.replanning import Replanner
 from evenkeel.chaos.prove.plan.scope import Scope, rights_advice, unrequested
 from evenkeel.chaos.prove.plan.urgency import current_results
@@ -63,7 +63,7 @@ from evenkeel.chaos.prove.run.output import OutputReader
 from evenkeel.chaos.prove.run.repair import Repairer
 from evenkeel.chaos.prove.run.traffic import PlanTraffic
 from evenkeel.chaos.result import FAIL, PASS, Result
-from evenkeel.chaos.safety import interrupt
+from evenkeel.chaos.safety import interrupt, safety_session
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.lease import LeaseBusyError
@@ -237,7 +237,7 @@ class PlanRun:
 
     def run_faults(self, was_interrupted: Callable[[], bool], on_start: FaultCallback, on_result: FaultCallback) -> str:
         """Run the planned faults until the run ends. Return the reason if it ends early, or else an empty string."""
-        self._repairer.was_interrupted = lambda: was_interrupted() or self._background.is_interrupted
+        self._repairer.was_interrupted = was_interrupted
         rollouts = (fault for fault in self.plan.faults if fault.kind is Scenario.ROLLOUT)
         self._repairer.rolled_out = {victim for fault in rollouts for victim in fault.victims}
         self._on_result = on_result
@@ -277,8 +277,9 @@ class PlanRun:
     def _next_step(self, *, has_watched: bool) -> PlannedFault | Watch | End | None:
         """Return None if a fault of some lane must end first."""
         running = self._background.running
-        if self._abort_reason:
-            return None if running else End(self._abort_reason)
+        if reason := STOPPED if self._background.is_stopped else self._abort_reason:
+            self._abort_reason = reason
+            return None if running else End(reason)
         if self.started and not self._unhealthy:
             self._plan_again(running)
         if not running:
@@ -289,7 +290,7 @@ class PlanRun:
     def _test(self, job: Job, number: int) -> None:
         """Run a fault unless it has become pointless, and then look for late damage and wait for health."""
         with self._traffic.view(job.fault.lane, job.overlapping) as traffic:
-            repairer = self._repairer.of(traffic)
+            repairer = self._repairer.of(traffic, job.causes)
             try:
                 if self._suspect_late_damage(repairer) or self._skip_without_lookups(job.fault, traffic):
                     return
@@ -301,7 +302,11 @@ class PlanRun:
                         if test in error.tests:
                             self.findings.give_up(test, str(error))
                 return
-            if not (self._abort_reason or repairer.was_interrupted()):
+            # No later fault of a lane would retry them.
+            self._unhealthy += (
+                f"not undone: {text}" for text in safety_session.left_by_worker(traffic.context.cluster)
+            )
+            if not (self._abort_reason or self._background.is_stopped or repairer.was_interrupted()):
                 self._suspect_late_damage(repairer)
                 self._unhealthy += self._health_problems(job.fault)
 
@@ -310,6 +315,8 @@ class PlanRun:
         with self._lock:
             application = self.application
             awaiting = {test.service for test in self._pending() if test.kind is Stage.DNS}
+            if any(test in self.findings.weaknesses.suspected for test in fault.tests):
+                return False
         if fault.kind is Stage.SLOW:
             self._lookups.read(application, list(filter(traffic.owns, awaiting)))
         if fault.kind is not Stage.DNS or not (unaffected := self._lookups.without_any(application, fault.victims)):
@@ -523,8 +530,6 @@ class PlanRun:
         progress.record(f"fault {number}: {shorten(text, REASON_WIDTH, placeholder=' …')}")
         if not (self._abort_reason or self._repairer.was_interrupted()):
             self._abort_reason = reason_to_abort(results, is_namespace=bool(self.scope.namespaces))
-        if self._abort_reason and results[-1].stop_reason:
-            self._background.interrupt("the stop condition of another fault")
         return results[-1]
 
     def _complete(self, application: Application, occurrence: Occurrence) -> Weakness:

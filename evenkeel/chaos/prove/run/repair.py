@@ -57,8 +57,9 @@ class Repairer:
     _searched_in_vain: set[str] = field(default_factory=set)  # the journeys for which every restart was tried
     _no_correction: set[tuple[str, frozenset[str]]] = field(default_factory=set)  # restarts that fixed no work
 
-    def of(self, view: PlanTraffic) -> Repairer:
-        return replace(self, traffic=view, _tried=set())
+    def of(self, view: PlanTraffic, causes: Sequence[str]) -> Repairer:
+        """Return the repairer of one fault, which is also interrupted once there are `causes`."""
+        return replace(self, traffic=view, was_interrupted=lambda: bool(causes) or self.was_interrupted(), _tried=set())
 
     @property
     def undisturbed_since(self) -> float:

@@ -138,7 +138,7 @@ class PlanTraffic:
         """Return whether each client belongs to one of the lanes, and the probe pods need not be replaced."""
         entries = [self.entries(journey.name) for journey in self._journeys]
         have_lanes = all(known and any(known <= lane for lane in lanes) for known in entries)
-        return have_lanes and not (self._has_global_clients or self._probes.needs_restart(()))
+        return have_lanes and not (self._has_global_clients or self._needs_restart(()))
 
     @contextmanager
     def view(self, lane: Lane, hidden: Collection[str]) -> Iterator[PlanTraffic]:
@@ -201,6 +201,7 @@ class PlanTraffic:
         # Keep only the probes that have succeeded. The failures of any other would look like damage from the first
         # fault.
         self.probes = [request.probe for request in sent if request.has_succeeded]
+        self.keep_sending()
 
     def _entry_ports(self) -> dict[int, str]:
         paths = {resource_path("services", app.namespace) for app in self.context.applications}
@@ -285,14 +286,20 @@ class PlanTraffic:
         if self._lane:  # other lanes use the same pods
             return
         relay.avoid(self.context.cluster, avoided)
-        requests = [*self.probes, *([DNS] if routes.DNS in service_requests.allowed_routes(self._profile) else [])]
-        if len(self._probes.requests()) == len(requests) and not self._probes.needs_restart(avoided):
+        if not self._needs_restart(avoided):
             return
+        requests = self._wanted()
         self._probes.stop()
         if not placements.candidates(self.context, avoided):
             requests = [probe for probe in requests if probe.outside]
         self._probes = probes.patient(self.context, requests, avoided)
         self._probes.start()
+
+    def _wanted(self) -> list[Probe]:
+        return [*self.probes, *([DNS] if routes.DNS in service_requests.allowed_routes(self._profile) else [])]
+
+    def _needs_restart(self, avoided: Collection[str]) -> bool:
+        return len(self._probes.requests()) != len(self._wanted()) or self._probes.needs_restart(avoided)
 
     @contextmanager
     def doubled(self, services: Collection[str]) -> Iterator[None]:
