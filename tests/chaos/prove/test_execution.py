@@ -452,3 +452,10 @@ def test_faults_that_could_only_show_known_damage_are_listed_as_not_tested(kind,
         True,
         1,
     )
+
+
+@pytest.mark.usefixtures("restarted")
+def test_a_service_that_breaks_during_a_long_baseline_does_not_become_noisy() -> None:
+    running, traffic = executor(requests(WEB), requests(API, Failing(30)))
+    running._baseline(SHOP, long=True)
+    assert [noted.args[0].service for noted in traffic.add_undisturbed.call_args_list] == [WEB]

@@ -131,10 +131,6 @@ def _away_s(application: Application, test: PlannedTest) -> float:
     return max(MIN_START_TIMEOUT_S, caller.start_s + caller.stop_s)
 
 
-def _needs_trial(service: Service) -> bool:
-    return service.is_untried and service.replicas > 1
-
-
 def _outages_s(application: Application, fault: PlannedFault) -> list[float | None]:
     """Return the estimated outages of the cells that the fault tests; None for one that does not end by itself.
 
@@ -167,7 +163,7 @@ def _recovery_and_rollback_s(application: Application, fault: PlannedFault) -> t
         return max(MIN_OBSERVATION_S, start_s), 2.0 * len(fault.victims)
     if fault.kind is Scenario.ROLLOUT:
         rollout_s = max(outage_s, *(service.replicas * service.start_s + service.stop_s for service in hit))
-        trial_s = max(max(HEALTHY_S, *service.probes_s, 0) if _needs_trial(service) else 0 for service in hit)
+        trial_s = max(max(HEALTHY_S, *service.probes_s, 0) if service.is_untried else 0 for service in hit)
         return rollout_s, rollout_s + min(trial_s, MAX_HEALTHY_S)  # the rollback is a rollout too
     if fault.kind is Scenario.DRAIN:
         return max([MIN_OBSERVATION_S, outage_s, *(service.stop_s + service.start_s for service in hit)]), 0.0

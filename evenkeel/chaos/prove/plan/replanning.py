@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import dataclasses
 from collections.abc import Collection, Iterable, Sequence
+from functools import partial
 
 from evenkeel.base.result.plan import Omission, PlannedTest, Tested
 from evenkeel.base.timing import clock
+from evenkeel.base.timing.waiting import map_in_threads
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.prove.plan import durations, experiments, lanes
@@ -15,6 +17,7 @@ from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
 from evenkeel.chaos.prove.plan.urgency import current_results
 
 NODES = ""  # stands for the nodes in a set of service names
+PARALLEL_DRY_RUNS = 4
 PRIOR_S = 60.0  # the estimates count as confirmed for this long, so that one slow fault does not upset the time left
 
 
@@ -100,6 +103,7 @@ class Replanner:
             upcoming = lanes.next_fault(application, plan.faults, running or (), self.max_faults)
             checked = plan.faults if checks_all else list(filter(None, [upcoming]))
             unchecked = [fault for fault in checked if tuple(fault.aims) not in self._dry_runs]
+            self._dry_run_all(application, unchecked)
             refused = next((fault for fault in checked if self.dry_run(application, fault).refusals), None)
             if refused is not None:
                 self._avoid(application, refused)
@@ -112,13 +116,18 @@ class Replanner:
 
         Otherwise their tests could be reported as left out for lack of time, although more time would not help.
         """
-        faults = make_plan(application, tests, Constraints(unavailable=self.unavailable)).faults
-        for kind, fault in {fault.kind: fault for fault in reversed(faults)}.items():
+        faults = make_plan(application, tests, Constraints(unavailable=self.unavailable, lanes=self.lanes)).faults
+        first_of_kind = {fault.kind: fault for fault in reversed(faults)}
+        self._dry_run_all(application, list(first_of_kind.values()))
+        for kind, fault in first_of_kind.items():
             dry_run = self.dry_run(application, fault)
             if dry_run.not_applicable:
                 self.unavailable[kind] = dry_run.not_applicable
             elif dry_run.lacks_rights and not experiments.is_namespaced(kind):  # other rights depend on the workload
                 self.unavailable[kind] = self._rights_advice
+
+    def _dry_run_all(self, application: Application, faults: Sequence[PlannedFault]) -> None:
+        map_in_threads(partial(self.dry_run, application), faults, PARALLEL_DRY_RUNS)
 
     def dry_run(self, application: Application, fault: PlannedFault) -> runner.DryRun:
         """Return the fault's dry run, which is kept until the next fault has run.

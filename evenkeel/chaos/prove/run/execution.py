@@ -263,7 +263,8 @@ class Executor:
             start = clock.now()
             clock.sleep(LONG_BASELINE_S)
             for client in traffic.requests():
-                traffic.add_undisturbed(client, start, inf)
+                if not client.is_failing:  # late damage is no noise
+                    traffic.add_undisturbed(client, start, inf)
         traffic.forget(clock.now() - 2 * CLIENT_STEADY_S)
         traffic.forget_work(self.repairer.undisturbed_since)
         return names
