@@ -13,7 +13,7 @@ from evenkeel.chaos.prove.plan import lanes
 from evenkeel.chaos.prove.plan.lanes import Running
 from evenkeel.chaos.prove.plan.model import Clients
 from evenkeel.chaos.prove.plan.next_step import reason_to_abort
-from evenkeel.chaos.result import UNKNOWN, Result
+from evenkeel.chaos.result import FAIL, UNKNOWN, Result
 from tests.chaos.prove.applications import application, cell, plan, service
 from tests.chaos.prove.trials import Failing, concluded, fault, refused, requests, result_of, trial
 
@@ -102,8 +102,25 @@ def test_failed_requests_are_confirmed_only_while_no_other_lane_has_a_fault():
     rollout = in_lane(Scenario.ROLLOUT, BLOG)
     findings = findings_after(trial(rollout, requests(BLOG, refused(2, 5)), has_overlapped=True))
     assert (findings.weaknesses.confirmed, findings.exclusive) == ([], set(rollout.tests))
-    repetition, *_ = plan(SHOP, lanes=LANES, exclusive=findings.exclusive, first=findings.weaknesses.suspected).faults
-    assert (repetition.tests, repetition.lane) == (rollout.tests, frozenset())
+    planned = plan(SHOP, lanes=LANES, exclusive=findings.exclusive, first=findings.weaknesses.suspected).faults
+    after_lanes = planned[sum(bool(each.lane) for each in planned) :]
+    assert (after_lanes[0].tests, [each.lane for each in after_lanes if each.lane]) == (rollout.tests, [])
+
+
+def test_a_repetition_that_waits_for_the_lanes_keeps_its_time():
+    [test] = in_lane(Scenario.ROLLOUT, BLOG).tests
+    planned = plan(SHOP, lanes=LANES, exclusive=[test], first=[test], seconds=40)
+    assert test in planned.faults[-1].tests
+
+
+def test_one_repetition_confirms_a_weakness_for_all_faults_that_have_shown_it():
+    findings, hit = Findings(), [in_lane(kind, BLOG) for kind in (Stage.CRASH, Stage.PROCESS)]
+    for planned in (*hit, hit[0]):
+        recorded = trial(planned, requests(BLOG, Failing(1)), restarted={BLOG: True})
+        findings.add(SHOP, planned, concluded(result_of(SHOP, recorded)), recorded)
+    [weakness] = findings.weaknesses.confirmed
+    assert (weakness.experiments, findings.weaknesses.suspected) == ([0, 1, 2], {})
+    assert [findings.tested[planned.tests[0]].verdict for planned in hit] == [FAIL, FAIL]
 
 
 def test_damage_that_lasts_until_a_restart_is_confirmed_beside_other_lanes():

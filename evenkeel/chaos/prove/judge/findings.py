@@ -54,6 +54,7 @@ from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report.plan import describe_weakness
 
 MAX_ATTEMPTS = 3  # the most faults that a test gets without sharing them with other victims
+_LASTING = (Invariant.RECOVERY, Invariant.INTEGRITY)
 NEVER_RESPONDED = "its requests fail without any fault; check its targetPort, its NetworkPolicies and `probes`"
 UNCLEAR = "its fault was overloaded, shared or disturbed by others, and there was no time to repeat it"
 
@@ -118,12 +119,12 @@ class Findings:
         """The tests whose next fault must be the only one in the cluster.
 
         The faults of other lanes take CPU time, which can fail requests. That does not explain damage that lasts until
-        a restart, or lost work, so those may be confirmed beside other faults.
+        a restart, lost work or a killed pod, so those may be confirmed beside other faults.
         """
         lasting = {
             test
             for test, occurrences in self.weaknesses.suspected.items()
-            if all(seen.weakness.invariant in (Invariant.RECOVERY, Invariant.INTEGRITY) for seen in occurrences)
+            if all(seen.weakness.invariant in _LASTING or seen.weakness.was_killed for seen in occurrences)
         }
         return (self.weaknesses.alone - lasting) | self._unclear
 
@@ -222,6 +223,7 @@ class Findings:
                 )
             else:
                 self.suspect(application, seen)
+        self._conclude_known(application)
         concluded = {test.service for test in fault.tests if test in self.tested}
         self.tested_by |= {name: tested_by_own_probes[name] for name in concluded & tested_by_own_probes.keys()}
         # A fault must not pass if it measured none of its tests, because their requests failed already before it.
@@ -230,6 +232,18 @@ class Findings:
         if self._results[-1].verdict is PASS and 0 < len(omissions) == len(fault.tests):
             self._results.pop()
             self._keep(self._conclusions.pop().with_facts(refusals=(omissions[0].reason,)))
+
+    def _conclude_known(self, application: Application) -> None:
+        """Spare a test its repetition, if another fault has confirmed all that it has shown."""
+        weaknesses = self.weaknesses
+        for test, occurrences in list(weaknesses.suspected.items()):
+            known = [None if seen.rivals else weaknesses.known(seen.weakness) for seen in occurrences]
+            if all(known):
+                self.suspect(application, weaknesses.suspected.pop(test))  # which adds them to what is known
+                verdict = merge([_verdict_of(weakness) for weakness in known if weakness])
+                finished = self._results[occurrences[0].weakness.experiments[0]].finished or ""
+                self.tested[test] = Tested(test=test, at=finished, verdict=verdict, revision=application.revision(test))
+                self.unmeasured.pop(test, None)
 
     def _keep(self, conclusion: Conclusion) -> None:
         self._conclusions.append(conclusion)

@@ -40,7 +40,7 @@ class Constraints:
 def make_plan(application: Application, tests: Iterable[PlannedTest], constraints: Constraints) -> Plan:
     """Return a plan in which each of `tests` is either covered by exactly one fault, or listed as untested.
 
-    Repetitions come first, then the most urgent faults, and then those that take the least time per test.
+    Repetitions get their time first, then the most urgent faults, and then those that take the least time per test.
     """
     options, untested = _options(application, tests, constraints)
     faults = [
@@ -68,7 +68,17 @@ def make_plan(application: Application, tests: Iterable[PlannedTest], constraint
             busy_s = later_s
         else:
             untested += [_without_time(application, test, constraints) for test in fault.tests]
-    return Plan(fitting, untested, constraints.busy_s)
+    return Plan(_with_lanes_first(fitting, constraints), untested, constraints.busy_s)
+
+
+def _with_lanes_first(faults: list[PlannedFault], constraints: Constraints) -> list[PlannedFault]:
+    """Move the faults of exclusive tests behind those of the lanes, which would otherwise all stand still for each."""
+
+    def is_exclusive(fault: PlannedFault) -> bool:
+        return not fault.hits_nodes and all(test in constraints.exclusive for test in fault.tests)
+
+    end = next((at for at, fault in enumerate(faults) if not (fault.lane or is_exclusive(fault))), len(faults))
+    return [*sorted(faults[:end], key=is_exclusive), *faults[end:]]
 
 
 def _lane(test: PlannedTest, constraints: Constraints) -> Lane:
