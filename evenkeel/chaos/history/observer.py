@@ -163,7 +163,7 @@ class Observer:
             Poller(
                 NODES,
                 lambda: {f"node/{node.name}": "Ready" if node.ready else "not Ready" for node in nodes.read()},
-                0.5,
+                LIGHT_POLL_S if context.only_pods else 0.5,
             ),
             Poller(STATIC_PODS, lambda: _static_pods(static.read()), LIGHT_POLL_S if light else 1.0),
         ]

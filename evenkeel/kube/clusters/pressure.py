@@ -16,6 +16,7 @@ STAT_FILE = Path("/proc/stat")
 TICKS_PER_S = 100  # USER_HZ, the unit of /proc/stat
 KERNEL_OVERHEAD = 0.05  # interrupts and kernel threads; the most that an idle machine with the lab showed
 ENGINE_OVERHEAD = 0.15  # the same with a container engine and its port proxies
+_SOME_RECENT = re.compile(r"^some avg10=([\d.]+)", re.MULTILINE)  # percent
 _SOME_TOTAL = re.compile(r"^some .*\btotal=(\d+)$", re.MULTILINE)  # microseconds since boot
 
 
@@ -25,6 +26,14 @@ def waited_s(file: Path = CPU_PRESSURE_FILE) -> float | None:
         return parse_pressure(file.read_text())
     except OSError:  # PSI is not compiled in, or is disabled
         return None
+
+
+def recent_wait(file: Path = CPU_PRESSURE_FILE) -> float:
+    """Return the share of about the last 10 s in which a task waited for a CPU, or 0 if the kernel lacks PSI."""
+    with suppress(OSError):
+        if match := _SOME_RECENT.search(file.read_text()):
+            return float(match[1]) / 100
+    return 0.0
 
 
 def parse_pressure(text: str) -> float | None:

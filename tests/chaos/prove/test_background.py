@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 from contextlib import closing
+from functools import partial
 
 import pytest
 from msgspec.structs import replace
@@ -19,8 +20,11 @@ from evenkeel.chaos.experiment.steps import injection, preparation
 from evenkeel.chaos.prove.run.background import Background
 from evenkeel.chaos.safety import heal, preflight, safety_session
 from evenkeel.chaos.safety.monitor import StopCondition
+from evenkeel.kube.clusters import pressure
+from evenkeel.kube.clusters.pressure import recent_wait
 from evenkeel.kube.rest import Rest
 from tests.chaos.prove.trials import fault
+from tests.clocks import later
 
 pytestmark = pytest.mark.integration(simulated=True)
 
@@ -59,6 +63,7 @@ class Drains:
 
 @pytest.fixture
 def drains(api, settings, monkeypatch):
+    monkeypatch.setattr(pressure, "recent_wait", lambda: 0.0)
     monkeypatch.setattr(injection, "refusals", lambda *_: [])  # of a second drain
     monkeypatch.setattr(preflight, "wait_until_healthy", lambda *_: [])
     monkeypatch.setattr(ExperimentContext, "health_problems", lambda *_: [])
@@ -122,6 +127,19 @@ def test_a_slow_rollback_keeps_no_other_fault_in_place(api, drains, monkeypatch)
     drains.start("worker-1", 25)
     drains.start("worker-2", 25)
     assert wait_until(lambda: api.cordoned() == ["worker-1"], 25)
+
+
+def test_a_busy_machine_gets_a_third_fault_only_once_it_has_calmed_down(drains, monkeypatch, tmp_path):
+    file = tmp_path / "cpu"
+    file.write_text("some avg10=93.89 avg60=89.83 avg300=69.75 total=953930086\n")
+    monkeypatch.setattr(pressure, "recent_wait", partial(recent_wait, file))
+    crowded = []
+    for _ in range(2):
+        drains.background.start(FAULT, lambda _: clock.sleep(600))
+        crowded.append(drains.background.is_crowded)
+    later(30, file.write_text, "some avg10=40.00 avg60=89.83 avg300=69.75 total=963930086\n")
+    drains.background.wait()
+    assert (crowded, drains.background.is_crowded, len(drains.background.running)) == ([False, True], False, 2)
 
 
 def test_an_error_of_a_job_is_raised_in_the_main_thread(drains):

@@ -70,6 +70,7 @@ class Findings:
     tested_by: dict[str, str] = field(default_factory=dict)  # by service, the real request that a fault has measured
     unsteady: set[str] = field(default_factory=set)  # services that have failed before a fault
     overloads: int = 0
+    lane_overloads: int = 0  # those while several lanes had faults
     _overloaded_until: float = -inf
     _conclusions: list[Conclusion] = field(default_factory=list)
     _results: list[Result] = field(default_factory=list)  # of `_conclusions`, without the checks for weaknesses
@@ -207,7 +208,8 @@ class Findings:
         has_new_weakness = any(self.weaknesses.known(occurrence.weakness) is None for occurrence in occurrences)
         is_news = shown.result().verdict is FAIL or has_new_weakness
         if is_news and (overload := control_group.overload(trial, application)):
-            self.overloads += not trial.has_overlapped or trial.injected > self._overloaded_until  # once for all lanes
+            self.overloads += not trial.has_overlapped
+            self.lane_overloads += trial.has_overlapped and trial.injected > self._overloaded_until  # once for all
             self._overloaded_until = trial.ended
             self._discard(fault, shown, f"the cluster was overloaded: {overload}")
             return

@@ -13,7 +13,9 @@ from evenkeel.base.timing.waiting import SIGNAL_POLL_S
 from evenkeel.chaos.prove.plan.lanes import MAX_LANES, Running
 from evenkeel.chaos.prove.plan.model import PlannedFault
 from evenkeel.chaos.safety import interrupt, workers
+from evenkeel.kube.clusters import pressure
 
+CROWDED_CPU_WAIT = 0.7
 STOPPED = "the stop condition of another fault"
 
 
@@ -50,6 +52,11 @@ class Background:
             Running(job.fault, max(0.0, job.started + job.fault.seconds - now), job.is_injected) for job in self._jobs
         ]
 
+    @property
+    def is_crowded(self) -> bool:
+        """Whether a further fault might overload this machine, which runs the clients and perhaps the nodes."""
+        return len(self._jobs) > 1 and pressure.recent_wait() > CROWDED_CPU_WAIT
+
     def start(self, fault: PlannedFault, run: Callable[[Job], None]) -> None:
         job = Job(fault, on_change=self._changed.set)
         for other in self._jobs:
@@ -74,8 +81,9 @@ class Background:
         self._jobs[job].add_done_callback(lambda _: self._changed.set())
 
     def wait(self) -> None:
-        """Wait until a fault has been rolled back or a job has ended, and raise what that has raised."""
-        while not clock.wait(self._changed, SIGNAL_POLL_S):
+        """Wait until there may be room for another fault, and raise what a job has raised."""
+        was_crowded = self.is_crowded
+        while not clock.wait(self._changed, SIGNAL_POLL_S) and (self.is_crowded or not was_crowded):
             pass
         self._changed.clear()
         for job in [job for job, future in self._jobs.items() if future.done()]:

@@ -280,6 +280,8 @@ class PlanRun:
         if reason := STOPPED if self._background.is_stopped else self._abort_reason:
             self._abort_reason = reason
             return None if running else End(reason)
+        if self._background.is_crowded:
+            return None
         if self.started and not self._unhealthy:
             self._plan_again(running)
         if not running:
@@ -402,7 +404,7 @@ class PlanRun:
         replanner.separate(findings.weaknesses.alone)
         replanner.lanes = self._lanes if self._traffic.allows(self._lanes) else ()
         replanner.exclusive = findings.exclusive
-        replanner.max_faults = max(1, lanes.MAX_LANES >> findings.overloads)
+        replanner.max_faults = max(1, (lanes.MAX_LANES >> findings.overloads) - findings.lane_overloads)
         is_stale = self._is_stale and not running
         if not is_stale:
             self.plan = replanner.plan(self.application, self._pending(), findings.weaknesses.suspected, running)
