@@ -402,9 +402,9 @@ class PlanRun:
         """
         replanner, findings = self._replanner, self.findings
         replanner.separate(findings.weaknesses.alone)
-        replanner.lanes = self._lanes if self._traffic.allows(self._lanes) else ()
         replanner.exclusive = findings.exclusive
         replanner.max_faults = max(1, (lanes.MAX_LANES >> findings.overloads) - findings.lane_overloads)
+        replanner.lanes = self._lanes if replanner.max_faults > 1 and self._traffic.allows(self._lanes) else ()
         is_stale = self._is_stale and not running
         if not is_stale:
             self.plan = replanner.plan(self.application, self._pending(), findings.weaknesses.suspected, running)
