@@ -7,14 +7,14 @@ from dataclasses import replace
 import pytest
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Omission, Stage
+from evenkeel.base.result.plan import Invariant, Omission, Stage
 from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.chaos.prove.plan import lanes
 from evenkeel.chaos.prove.plan.lanes import Running
 from evenkeel.chaos.prove.plan.model import Clients
 from evenkeel.chaos.prove.plan.next_step import reason_to_abort
 from evenkeel.chaos.result import FAIL, UNKNOWN, Result
-from tests.chaos.prove.applications import application, cell, plan, service
+from tests.chaos.prove.applications import application, cell, plan, service, targets
 from tests.chaos.prove.trials import Failing, concluded, fault, refused, requests, result_of, trial
 
 WEB, DB, BLOG, WIKI = "shop/web", "shop/db", "shop/blog", "shop/wiki"
@@ -156,3 +156,8 @@ def test_a_mishap_that_hits_all_lanes_at_once_counts_once(minutes, is_aborted):
         for minute in minutes
     ]
     assert bool(reason_to_abort(results, is_namespace=True)) is is_aborted
+
+
+def test_a_service_that_is_known_to_lose_work_shares_no_fault():
+    losing = service(BLOG, violates=frozenset({Invariant.INTEGRITY}))
+    assert targets(plan(application(losing, service(WEB), service(WIKI))), Scenario.POD) == [BLOG, f"{WEB} {WIKI}"]

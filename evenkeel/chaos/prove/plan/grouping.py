@@ -8,7 +8,7 @@ from functools import cache, partial
 from itertools import permutations
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import PlannedTest, Stage
+from evenkeel.base.result.plan import Invariant, PlannedTest, Stage
 from evenkeel.chaos.prove.plan.model import MAX_VICTIMS, Application, FaultKind, PlannedFault, hits_nodes
 from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits
 
@@ -37,7 +37,9 @@ def group(
     def may_share(shared: Sequence[str]) -> bool:
         tests = [test for victim in shared for test in by_victim[victim]]
         size = len(tests if kind is Stage.AWAY_AT_START else shared)  # that stage starts a pod of each caller
-        return size <= max_size and not any(test in alone for test in tests) and independent(shared)
+        # Work that one of them is known to lose would put the others under suspicion.
+        loses_work = any(Invariant.INTEGRITY in application.services[test.service].violates for test in tests)
+        return size <= max_size and not (loses_work or any(test in alone for test in tests)) and independent(shared)
 
     groups: list[list[str]] = []
     for victim in victims:
