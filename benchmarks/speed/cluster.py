@@ -16,6 +16,7 @@ from evenkeel.kube.clusters.kind.size import Size
 from evenkeel.kube.clusters.nodes import program
 
 NAME = "benchmark"  # not `kind.CLUSTER_NAME`, in which `prove` takes liberties that a staging cluster does not allow
+SIZE = Size(control_planes=1)  # on two cores, three idle control planes already keep processes waiting half of the time
 
 
 def run_kind(*arguments: str | Path) -> str:
@@ -38,7 +39,7 @@ def require_no_cluster() -> None:
 
 @contextmanager
 def opened(context: str) -> Iterator[Cluster]:
-    """Yield the cluster of `context`. Without one, create a cluster of six nodes, and delete it afterwards."""
+    """Yield the cluster of `context`. Without one, create a cluster, and delete it afterwards."""
     if context:
         if not context.startswith(kind.CONTEXT_PREFIX):
             raise BenchmarkError(f"--context {context}: name a kind cluster, such as kind-kind")
@@ -47,9 +48,9 @@ def opened(context: str) -> Iterator[Cluster]:
     require_no_cluster()
     with TemporaryDirectory() as directory, mock.patch.dict(os.environ, KUBECONFIG=f"{directory}/kubeconfig"):
         configuration = Path(directory, "cluster.yaml")
-        configuration.write_text(Size().configuration())
+        configuration.write_text(SIZE.configuration())
         try:
-            log(f"creating a kind cluster of {Size()}")
+            log(f"creating a kind cluster of {SIZE}")
             wait = f"{kind.READY_TIMEOUT_S:.0f}s"
             run_kind("create", "cluster", "--name", NAME, "--config", configuration, "--wait", wait)
             yield kind.find(None, kind.CONTEXT_PREFIX + NAME)
