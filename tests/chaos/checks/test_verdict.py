@@ -157,7 +157,13 @@ def test_a_starved_experiment_is_repeated_and_audited_once(
     monkeypatch: pytest.MonkeyPatch, second: tuple[Conclusion, bool], verdict: Verdict, note: str
 ) -> None:
     starved = replace(PASSING, starvation="starved", request_results=(replace(APP, verdict=UNKNOWN),))
-    monkeypatch.setattr(run, "_attempt", Mock(side_effect=[(*attempt(starved), None), (*second, None)]))
+    attempts = [attempt(starved), second]
+
+    def audit_and_attempt(_experiment, _settings, _fault, audit):
+        audit()
+        return (*attempts.pop(0), None)
+
+    monkeypatch.setattr(run, "_attempt", audit_and_attempt)
     audits = Mock(after=lambda *_: checked("audits", True, "nothing new"))
     result = run.run(Mock(), Mock(), Mock(), audits=audits)
     assert (result.verdict, [check.name for check in result.checks]) == (verdict, [note, "audits"])
