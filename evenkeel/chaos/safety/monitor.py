@@ -15,12 +15,14 @@ from contextlib import ExitStack, contextmanager
 import msgspec
 
 from evenkeel.base.timing import clock
+from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.safety import workers
 
 STOP_SIGNAL = signal.SIGURG  # ignored by default, so a late one is harmless; Chaos Toolkit uses SIGUSR1 and SIGUSR2
 POLL_S = 0.5
 SIGNAL_RESEND_INTERVAL_S = 0.05
 GRACE_PERIOD_S = 1.0  # for the interrupted code to reach its rollback
+CHANGE_TIMEOUT_S = 30.0
 
 
 class StopCondition(msgspec.Struct, frozen=True):
@@ -59,10 +61,11 @@ class Monitor:
 
     def __init__(self) -> None:
         self.trigger: Trigger | None = None
-        # The lengths of these lists count the open `watching` and `uninterrupted` statements. Appending to a list needs
-        # no lock, which a signal handler could not take.
+        # The lengths of these lists count the open `watching`, `uninterrupted` and `change` statements. Appending to a
+        # list needs no lock, which a signal handler could not take.
         self._watches: list[None] = []
         self._protected: list[None] = []
+        self._changes: list[None] = []
         self._may_interrupt = self._needs_signal = False
         self._cancelled = False
         self._worker = workers.current()
@@ -103,8 +106,9 @@ class Monitor:
             ended.set()
 
     def cancel(self) -> None:
-        """Make `check` raise although no condition has triggered."""
+        """Make `check` raise although no condition has triggered, and let other threads complete their changes."""
         self._cancelled = True
+        wait_until(lambda: not self._changes, CHANGE_TIMEOUT_S)
 
     def stop(self, message: str) -> None:
         """Raise `Stopped` for a condition that the experiment itself has seen to be met."""
@@ -133,8 +137,12 @@ class Monitor:
     def change(self) -> Iterator[None]:
         """Protect one change of the cluster from interruption. No change starts after a condition has triggered."""
         with self.uninterrupted():
-            self.check()
-            yield
+            self._changes.append(None)
+            try:
+                self.check()
+                yield
+            finally:
+                self._changes.pop()
 
     def _watch(self, condition: StopCondition, ended: threading.Event, roll_back: Callable[[], None]) -> None:
         """After a trigger, signal the main thread repeatedly, because it ignores the signal within `uninterrupted`."""

@@ -99,6 +99,21 @@ def test_an_interrupt_ends_a_wait_for_other_threads(drains):
     released.set()
 
 
+def test_an_interrupt_rolls_back_only_after_a_change_in_flight_has_arrived(api, drains):
+    drains.start("worker-1", 600)
+    run = drains.blocks["worker-1"].run
+
+    def change():
+        with run.monitor.change():
+            clock.sleep(5)
+
+    interrupted = clock.now() + 1
+    later(0, change)
+    clock.sleep(1)
+    drains.background.close("SIGTERM")
+    assert run.times.rollback_started >= interrupted + 4
+
+
 def test_a_stop_condition_rolls_back_the_faults_of_all_lanes_and_lets_none_start(api, drains):
     firing = threading.Event()
     drains.start("worker-1", 600, StopCondition("alert", lambda: "firing" if firing.is_set() else ""))
