@@ -297,6 +297,17 @@ def test_what_no_fault_has_disturbed_is_not_restarted(restarted: list[str]) -> N
     assert (list(late.occurrences(SHOP, running.repairer)), restarted) == ([], [])
 
 
+@pytest.mark.usefixtures("restarted")
+def test_late_damage_in_a_lane_without_further_faults_is_noticed_once() -> None:
+    running, _ = executor(requests(API, Failing(10)), failing=[API])
+    late, repairer = LateDamage(), running.repairer
+    late.note(SHOP, trial(fault(Scenario.ROLLOUT, API)), 0)
+    assert (late.is_unnoticed(repairer, watched=[API]), late.is_unnoticed(repairer, watched=[WEB])) == (False, True)
+    assert len(list(late.occurrences(SHOP, repairer))) == 1
+    repairer.broken.clear()
+    assert not late.is_unnoticed(repairer, watched=[WEB])
+
+
 def test_what_fails_after_an_overload_is_neither_restarted_nor_suspected(restarted: list[str]) -> None:
     running, _ = executor(requests(API, Failing(10)), failing=[API])
     late = LateDamage()
@@ -394,6 +405,14 @@ def test_late_work_is_not_awaited_again_of_a_service_that_is_known_to_lose_work(
     recorded = running.repair(shop, trial(KILL, *traffic.requests()))
     omitted = coverage.omission(shop, recorded, KILL.tests[0], result_of(shop, recorded), [])
     assert (bool(awaited), bool(diagnose(recorded, shop)), omitted is None) == (is_awaited,) * 3
+
+
+def test_a_slow_worker_is_not_restarted_because_its_queue_is_known_to_lose_work(restarted: list[str]) -> None:
+    running, traffic = executor(requests(WEB), journey())
+    losing(traffic, after_waiting=4)
+    traffic.stalled = lambda journeys, _, hurried=(): set(journeys) & set(hurried)
+    recorded = running.repair(known_to_violate(DB, Invariant.INTEGRITY), trial(KILL, *traffic.requests()))
+    assert (restarted, recorded.resumed) == ([], {})
 
 
 @pytest.mark.parametrize("is_stuck", [True, False])

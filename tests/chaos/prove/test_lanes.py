@@ -7,8 +7,9 @@ from dataclasses import replace
 import pytest
 
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import Invariant, Omission, Stage
+from evenkeel.base.result.plan import ADVICE, Invariant, Omission, Stage, Weakness, WeaknessKind
 from evenkeel.chaos.prove.judge.findings import Findings
+from evenkeel.chaos.prove.judge.trial import Occurrence
 from evenkeel.chaos.prove.plan import lanes
 from evenkeel.chaos.prove.plan.lanes import Running
 from evenkeel.chaos.prove.plan.model import Clients
@@ -111,6 +112,23 @@ def test_a_repetition_that_waits_for_the_lanes_keeps_its_time():
     [test] = in_lane(Scenario.ROLLOUT, BLOG).tests
     planned = plan(SHOP, lanes=LANES, exclusive=[test], first=[test], seconds=40)
     assert test in planned.faults[-1].tests
+
+
+@pytest.mark.parametrize("has_result", [True, False])
+def test_a_blackhole_that_was_set_aside_still_precedes_the_faults_that_need_its_result(has_result):
+    tests = in_lane(Stage.BLACKHOLE, f"{WEB}>{DB}").tests
+    kinds = [each.kind for each in plan(SHOP, lanes=LANES, exclusive=tests, first=tests * has_result).faults]
+    assert (kinds.index(Stage.BLACKHOLE) > kinds.index(Stage.SLOW)) is has_result
+
+
+def test_advice_that_another_fault_has_confirmed_concludes_no_test():
+    findings, [test] = Findings(), in_lane(Scenario.POD, BLOG).tests
+    advice = Weakness(WeaknessKind.KILLED_AT_SHUTDOWN, BLOG, "", "", "", experiments=[0], accepted_by=ADVICE)
+    findings.weaknesses.confirmed.append(advice)
+    findings.weaknesses.suspected[test] = [Occurrence(weakness=advice, test=test, is_faint=True)]
+    rollout = trial(in_lane(Scenario.ROLLOUT, BLOG), requests(BLOG))
+    findings.add(SHOP, rollout.fault, concluded(result_of(SHOP, rollout)), rollout)
+    assert (advice.is_advice, findings.pending([test]), test in findings.tested) == (True, [test], False)
 
 
 def test_one_repetition_confirms_a_weakness_for_all_faults_that_have_shown_it():

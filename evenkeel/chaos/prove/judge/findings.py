@@ -236,11 +236,14 @@ class Findings:
             self._keep(self._conclusions.pop().with_facts(refusals=(omissions[0].reason,)))
 
     def _conclude_known(self, application: Application) -> None:
-        """Spare a test its repetition, if another fault has confirmed all that it has shown."""
+        """Spare a test its repetition, if another fault has confirmed all that it has shown.
+
+        Mere advice does not conclude a test, because its fault may have left something unmeasured.
+        """
         weaknesses = self.weaknesses
         for test, occurrences in list(weaknesses.suspected.items()):
             known = [None if seen.rivals else weaknesses.known(seen.weakness) for seen in occurrences]
-            if all(known):
+            if all(known) and not all(seen.weakness.is_advice for seen in occurrences):
                 self.suspect(application, weaknesses.suspected.pop(test))  # which adds them to what is known
                 verdict = merge([_verdict_of(weakness) for weakness in known if weakness])
                 finished = self._results[occurrences[0].weakness.experiments[0]].finished or ""

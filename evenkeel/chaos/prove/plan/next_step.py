@@ -15,7 +15,7 @@ OVERLOADED = "the cluster stays overloaded; give it more CPU, or test fewer serv
 
 
 class Watch(NamedTuple):
-    """Wait for late damage after the last fault. The late damage of other faults shows during the next fault."""
+    """Wait for late damage after the last fault of the run or of a lane. Any other shows during the next fault."""
 
 
 class End(NamedTuple):

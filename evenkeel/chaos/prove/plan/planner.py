@@ -77,8 +77,13 @@ def _with_lanes_first(faults: list[PlannedFault], constraints: Constraints) -> l
     def is_exclusive(fault: PlannedFault) -> bool:
         return not fault.hits_nodes and all(test in constraints.exclusive for test in fault.tests)
 
+    def can_wait(fault: PlannedFault) -> bool:
+        """The later faults on a call need the result of its first blackhole."""
+        has_result = all(test in constraints.first for test in fault.tests)
+        return is_exclusive(fault) and (fault.kind is not Stage.BLACKHOLE or has_result)
+
     end = next((at for at, fault in enumerate(faults) if not (fault.lane or is_exclusive(fault))), len(faults))
-    return [*sorted(faults[:end], key=is_exclusive), *faults[end:]]
+    return [*sorted(faults[:end], key=can_wait), *faults[end:]]
 
 
 def _lane(test: PlannedTest, constraints: Constraints) -> Lane:

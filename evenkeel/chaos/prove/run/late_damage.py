@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
 from evenkeel.base.result.plan import Invariant, PlannedTest, Weakness, WeaknessKind
@@ -31,6 +31,7 @@ class LateDamage:
         self._latest: dict[str, _Disturbance] = {}
         self._is_overloaded = False
         self._bystanders: set[str] = set()  # those that began to fail with a fault, and their callers
+        self._examined: set[str] = set()  # those that were seen failing since their latest fault
 
     def note(self, application: Application, trial: Trial, experiment: int) -> None:
         """Remember which services a trial has disturbed."""
@@ -41,6 +42,12 @@ class LateDamage:
             for service in application.affected(trial.fault, victim):
                 test = trial.fault.test_for(victim, service)
                 self._latest[service] = _Disturbance(test, experiment, trial.healthy)
+                self._examined.discard(service)
+
+    def is_unnoticed(self, repairer: Repairer, watched: Collection[str]) -> bool:
+        """Return whether a service has begun to fail that is not `watched` by the faults of any lane."""
+        failing = (repairer.traffic.failing() - repairer.broken - self._examined).difference(watched)
+        return not self._is_overloaded and not failing.isdisjoint(self._latest)
 
     def occurrences(self, application: Application, repairer: Repairer) -> Iterator[Occurrence]:
         """Restart the services that had recovered and keep failing now, and yield a weakness for each.
@@ -53,6 +60,7 @@ class LateDamage:
         failing = (traffic.failing() - repairer.broken) & disturbed
         if self._is_overloaded or not failing:
             return
+        self._examined |= failing
         traffic.wait_until_steady(failing, CURE_TIMEOUT_S)
         requests = {
             client.service: client for client in traffic.requests() if client.service in failing and client.is_failing

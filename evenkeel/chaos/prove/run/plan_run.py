@@ -267,7 +267,8 @@ class PlanRun:
                 case Watch():
                     self._watch_last_fault()
                 case End():
-                    if self.findings.experiments and not self._abort_reason:
+                    # A stop has cut short the repairs of the other lanes.
+                    if self.findings.experiments and (self._background.is_stopped or not self._abort_reason):
                         self._repairer.note_end()
                     return step.reason
                 case None:
@@ -284,6 +285,10 @@ class PlanRun:
             return None
         if self.started and not self._unhealthy:
             self._plan_again(running)
+            faults = [*self.plan.faults, *(each.fault for each in running)]
+            watched = {name for fault in faults for name in fault.lane}
+            if watched and self._late_damage.is_unnoticed(self._repairer, watched):
+                return None if running else Watch()
         if not running:
             return next_step(self.plan, self.findings.experiments, self._unhealthy, has_watched=has_watched)
         upcoming = lanes.next_fault(self.application, self.plan.faults, running, self._replanner.max_faults)

@@ -203,7 +203,8 @@ class Repairer:
         # Damage that is confirmed already does not get the whole `redelivery_s` again.
         loses_work = _is_known_to_lose_work(application, trial.fault)
         known_cures = _known_cures(application, trial.fault)
-        hurried = {name for name in traffic.journeys if loses_work or self.cures.get(name) in known_cures} - skipped
+        has_known_cure = {name for name in traffic.journeys if self.cures.get(name) in known_cures}
+        hurried = (set(traffic.journeys) if loses_work else has_known_cure) - skipped
         checked_from = clock.now()
         work |= traffic.settle(until, skipped | hurried)
         work |= traffic.settle_again(hurried, until) if hurried else {}
@@ -220,7 +221,7 @@ class Repairer:
             return traffic.stalled({name: samples[name] for name in journeys}, clock.now())
 
         # The calls that were accepted while the earlier ones were checked are the first sample.
-        first_sample = traffic.stalled(samples, checked_from, hurried)
+        first_sample = traffic.stalled(samples, checked_from, has_known_cure)
         resumed, incurable = self._search_cure(application, trial, first_sample, stalled)
         self.stalled |= incurable
         # Work that seemed lost may only have been waiting for the restarted service, so check it again.
