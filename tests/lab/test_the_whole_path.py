@@ -98,9 +98,11 @@ def test_the_fault_is_proven_healed_and_measured(lab: Lab, run: dict[str, Any], 
     assert experiment["verdict"] in ("pass", "fail") or is_only_late_on_a_starved_host(experiment), experiment["reason"]
     assert experiment["injected"] < experiment["healed"] <= experiment["healthy"]
     is_light = not catalogue.fault(fault).control_plane_variants
+    timing = catalogue.default_experiment(catalogue.fault(fault))
     for target in experiment["targets"]:
         is_rare = is_light and target["kind"].startswith("api-")
-        assert target["requests"] > 10 / (LIGHT_API_PROBE_INTERVAL_S if is_rare else lab.costly_probe_interval_s)
+        interval_s = LIGHT_API_PROBE_INTERVAL_S if is_rare else lab.costly_probe_interval_s
+        assert target["requests"] >= (timing.baseline_s + timing.observe_s[0]) / interval_s
 
 
 @pytest.mark.parametrize("fault", FAULTS)
