@@ -10,6 +10,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.faults.victim import NoVictimError
+from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits, ScenarioStep
 from tests.chaos.prove.applications import application, cell, plan, service, targets
 
 
@@ -18,6 +19,11 @@ def test_the_plan_aims_a_node_failure_only_at_workers() -> None:
         service("web", cell(Scenario.NODE), nodes="master b"), service("dns", cell(Scenario.NODE), nodes="master")
     )
     assert targets(plan(shop), Scenario.NODE) == ["b"]
+
+
+def test_a_node_comes_back_only_after_the_first_responses_of_the_replacements() -> None:
+    last_steps = {procedure.steps[-1] for procedure in PROCEDURES.values() if procedure.hits is Hits.NODES}
+    assert last_steps == {ScenarioStep.AWAIT_QUIET}
 
 
 def test_the_power_cut_of_a_worker_refuses_a_control_plane_node(settings: Settings) -> None:

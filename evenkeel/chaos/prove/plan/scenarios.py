@@ -70,7 +70,7 @@ PAUSE_S = LOSS_S - 4  # so that some calls of a burst lose a response, and then 
 DNS_HOLD_S = 34.0  # kubeadm lets CoreDNS cache a name for 30 s
 
 _RECOVER = (ScenarioStep.INJECT, ScenarioStep.AWAIT_RECOVERY)
-_MAINTAIN = (*_RECOVER, ScenarioStep.AWAIT_QUIET)
+_RECOVER_FULLY = (*_RECOVER, ScenarioStep.AWAIT_QUIET)
 _KILL = (ScenarioStep.INJECT_IN_BURST, ScenarioStep.AWAIT_RECOVERY)
 _HOLD = (ScenarioStep.INJECT, ScenarioStep.HOLD)
 _HOLD_UNDER_LOAD = (ScenarioStep.DOUBLE_REQUESTS, ScenarioStep.INJECT, ScenarioStep.BURST, ScenarioStep.HOLD)
@@ -81,7 +81,7 @@ _OF_CALLS = (Invariant.RECOVERY, Invariant.INTEGRITY, Invariant.ISOLATION)
 
 PROCEDURES: Mapping[Scenario | Stage, Procedure] = {
     Scenario.ROLLOUT: Procedure(
-        Hits.ITSELF, "rolling-update", _MAINTAIN, _OF_PODS, replaces_pods=True, is_planned=True
+        Hits.ITSELF, "rolling-update", _RECOVER_FULLY, _OF_PODS, replaces_pods=True, is_planned=True
     ),
     Scenario.POD: Procedure(Hits.ITSELF, "pod-kill", _RECOVER, _OF_PODS, replaces_pods=True),
     Stage.BLACKHOLE: Procedure(
@@ -115,10 +115,10 @@ PROCEDURES: Mapping[Scenario | Stage, Procedure] = {
     ),
     Stage.SLOW: Procedure(Hits.CALL, "dependency-delay", _HOLD_UNDER_LOAD, _OF_CALLS, is_about_callers=True),
     Stage.DNS: Procedure(Hits.ITSELF, "dns-failure", _HOLD, _OF_PODS, takes_away=DNS, hold_s=DNS_HOLD_S),
-    Scenario.NODE: Procedure(Hits.NODES, "node-power-cut", _RECOVER, _OF_NODES),
-    Scenario.ZONE: Procedure(Hits.NODES, "zone-outage", _RECOVER, _OF_NODES),
-    Scenario.CONTROL_PLANE: Procedure(Hits.NODES, "master-power-cut", _RECOVER, _OF_NODES),
-    Scenario.DRAIN: Procedure(Hits.NODES, "node-drain", _MAINTAIN, _OF_NODES, is_planned=True),
+    Scenario.NODE: Procedure(Hits.NODES, "node-power-cut", _RECOVER_FULLY, _OF_NODES),
+    Scenario.ZONE: Procedure(Hits.NODES, "zone-outage", _RECOVER_FULLY, _OF_NODES),
+    Scenario.CONTROL_PLANE: Procedure(Hits.NODES, "master-power-cut", _RECOVER_FULLY, _OF_NODES),
+    Scenario.DRAIN: Procedure(Hits.NODES, "node-drain", _RECOVER_FULLY, _OF_NODES, is_planned=True),
     Stage.RESTARTED: Procedure(
         Hits.DEPENDENCY,
         "container-kill",
