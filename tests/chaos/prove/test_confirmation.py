@@ -88,6 +88,7 @@ def test_a_weakness_that_was_seen_once_is_no_failure_and_no_pass(time_for: int) 
 @pytest.mark.parametrize("is_lasting", [True, False])
 def test_only_lasting_damage_is_confirmed_by_another_fault_after_it_did_not_repeat(is_lasting: bool) -> None:
     shop = application(service(WEB, cell(ROLLOUT), cell(Scenario.DRAIN), replicas=2))
+    shop = dataclasses.replace(shop, is_whole=True)
     is_harmed = iter([True, False, True, False])
 
     def record(planned: PlannedFault) -> Trial:
@@ -97,9 +98,49 @@ def test_only_lasting_damage_is_confirmed_by_another_fault_after_it_did_not_repe
             return trial(planned, requests(WEB), journey(), work={"buy": Settlement(19, 4, "")})
         return trial(planned, requests(WEB, BLIP), journey())
 
-    run = Rehearsal(shop, ROLLOUT, Scenario.POD if is_lasting else Scenario.DRAIN).run(record)
+    run = Rehearsal(shop, ROLLOUT, Stage.CRASH if is_lasting else Scenario.DRAIN).run(record)
     confirmed = [(weakness.kind, weakness.experiments) for weakness in run.findings.weaknesses.confirmed]
     assert (confirmed, run.exit_code) == (([(WeaknessKind.WORK_LOST, [0, 2])], 1) if is_lasting else ([], 5))
+
+
+def breaks_web(*harmful: Scenario) -> Callable[[PlannedFault], Trial]:
+    def record(planned: PlannedFault) -> Trial:
+        if DB in planned.victims and planned.kind in harmful:
+            return trial(planned, requests(WEB, Failing(1)), requests(API), requests(DB), restarted={WEB: True})
+        return trial(planned, requests(WEB), requests(API), requests(DB))
+
+    return record
+
+
+@pytest.mark.parametrize(
+    ("harmful", "on_db", "shown_by"),
+    [
+        ((ROLLOUT, Scenario.POD), [ROLLOUT, Scenario.POD], [0, 1]),
+        ((ROLLOUT,), [ROLLOUT, Scenario.POD, ROLLOUT], [0, 2]),
+    ],
+    ids=["it does", "it does not"],
+)
+def test_a_rollout_is_not_repeated_if_the_pod_kill_does_the_same_lasting_damage(harmful, on_db, shown_by) -> None:
+    shop = application(service(WEB), service(API, start_s=60), service(DB), calls=f"{WEB}>{DB}")
+    findings = Findings()
+    first = breaks_web(ROLLOUT)(fault(ROLLOUT, DB))
+    findings.add(shop, first.fault, concluded(result_of(shop, first)), first)
+    run = Rehearsal(shop, ROLLOUT, Scenario.POD, findings=findings).run(breaks_web(*harmful))
+    assert [(planned.kind, planned.victims) for planned in run.faults if DB in planned.victims] == [
+        (kind, (DB,)) for kind in on_db[1:]
+    ]
+    [weakness] = findings.weaknesses.confirmed
+    assert (weakness.key, weakness.experiments) == ((WeaknessKind.NO_RECOVERY, WEB, DB), shown_by)
+    assert (findings.tested[first.fault.tests[0]].verdict, run.exit_code) == (Verdict.FAIL, 1)
+
+
+def test_failed_requests_in_two_different_faults_still_need_a_repetition() -> None:
+    shop, findings = application(service(WEB, cell(ROLLOUT), cell(Scenario.DRAIN), replicas=2)), Findings()
+    for kind in (ROLLOUT, Scenario.DRAIN):
+        recorded = trial(fault(kind, WEB), requests(WEB, BLIP))
+        findings.add(shop, recorded.fault, concluded(result_of(shop, recorded)), recorded)
+    weaknesses = findings.weaknesses
+    assert (weaknesses.confirmed, len(weaknesses.suspected), weaknesses.confirming) == ([], 2, set())
 
 
 def test_a_symptom_confirms_the_cause_that_was_seen_before() -> None:

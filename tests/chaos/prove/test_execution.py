@@ -114,6 +114,22 @@ def test_a_service_with_one_bad_replica_is_restarted_although_its_latest_calls_s
     assert restarted == ["web"]
 
 
+@pytest.mark.parametrize(("renewed", "is_steady"), [(-inf, False), (30, False), (34, True)])
+def test_only_failures_after_all_pods_were_replaced_can_point_to_a_bad_replica(renewed: float, is_steady: bool) -> None:
+    sent = requests(WEB, *(Failing(at, at + 0.25) for at in range(20, 34)))
+    assert replace(sent, renewed=renewed).is_steady is is_steady
+
+
+@pytest.mark.usefixtures("restarted")
+@pytest.mark.parametrize("was_flapping", [True, False])
+def test_a_service_that_failed_only_at_times_is_watched_for_longer_after_its_restart(was_flapping: bool) -> None:
+    periods = [Failing(at, at + 0.25) for at in range(20, END)] if was_flapping else [Failing(1)]
+    running, traffic = executor(requests(WEB, *periods))
+    traffic.renewed = {}
+    running.repairer.restart(SHOP, [WEB])
+    assert traffic.renewed == ({} if was_flapping else {WEB: END})
+
+
 def test_a_service_that_the_restart_of_its_dependency_cures_can_be_tested_again(restarted: list[str]) -> None:
     running, traffic = executor(requests(WEB, Failing(1)))
     traffic.failing = lambda: set() if "db" in restarted else {WEB}

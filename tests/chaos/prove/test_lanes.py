@@ -131,13 +131,13 @@ def test_advice_that_another_fault_has_confirmed_concludes_no_test():
     assert (advice.is_advice, findings.pending([test]), test in findings.tested) == (True, [test], False)
 
 
-def test_one_repetition_confirms_a_weakness_for_all_faults_that_have_shown_it():
+def test_the_same_lasting_damage_after_two_faults_spares_both_their_repetition():
     findings, hit = Findings(), [in_lane(kind, BLOG) for kind in (Stage.CRASH, Stage.PROCESS)]
-    for planned in (*hit, hit[0]):
+    for planned in hit:
         recorded = trial(planned, requests(BLOG, Failing(1)), restarted={BLOG: True})
         findings.add(SHOP, planned, concluded(result_of(SHOP, recorded)), recorded)
     [weakness] = findings.weaknesses.confirmed
-    assert (weakness.experiments, findings.weaknesses.suspected) == ([0, 1, 2], {})
+    assert (weakness.experiments, findings.weaknesses.suspected) == ([0, 1], {})
     assert [findings.tested[planned.tests[0]].verdict for planned in hit] == [FAIL, FAIL]
 
 

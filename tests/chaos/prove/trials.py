@@ -167,6 +167,7 @@ class Rehearsal:
             constraints = Constraints(
                 alone=findings.weaknesses.alone,
                 first=findings.weaknesses.suspected,
+                confirming=findings.weaknesses.confirming,
                 seconds=inf if len(self.faults) < time_for else 0,
             )
             plan = make_plan(application, findings.pending(self._subjects), constraints)

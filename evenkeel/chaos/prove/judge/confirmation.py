@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
+from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import ADVICE, Invariant, PlannedTest, Untested, Weakness, WeaknessKind
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.prove.judge.lost_work import Losses
@@ -18,6 +19,7 @@ from evenkeel.chaos.prove.plan.scenarios import DNS, NODE
 from evenkeel.chaos.result import PASS, UNKNOWN, Verdict
 
 NOT_REPEATED = "it did not repeat"
+LASTING = (Invariant.RECOVERY, Invariant.INTEGRITY)
 _CAUSES_WITH_SYMPTOMS = {
     (WeaknessKind.READY_TOO_EARLY, WeaknessKind.FAILED_REQUESTS),
     (WeaknessKind.CUT_AT_SHUTDOWN, WeaknessKind.FAILED_REQUESTS),
@@ -46,6 +48,15 @@ class Weaknesses:
     _unconfirmed: list[Weakness] = field(default_factory=list)
     # By the index of a shared fault, those of its victims that showed nothing when they were hit alone.
     _cleared: dict[int, set[str]] = field(default_factory=lambda: defaultdict(set))
+
+    @property
+    def confirming(self) -> set[PlannedTest]:
+        """The pod kills that may spare a rollout its repetition, because they can do the same lasting damage."""
+        return {
+            replace(test, scenario=Scenario.POD)
+            for test, occurrences in self.suspected.items()
+            if test.kind is Scenario.ROLLOUT and all(map(_is_clear_damage, occurrences))
+        }
 
     def merged(self) -> list[Weakness]:
         return self.losses.merged(self.confirmed)
@@ -97,6 +108,10 @@ class Weaknesses:
         elif weakness.is_excused:
             # The user already knows this weakness. A repetition that missed it would only make the result uncertain.
             self._confirm(application, occurrence)
+        elif suspicion := self._suspected_damage(occurrence):
+            self._confirm(
+                application, _with_experiments(suspicion, [*suspicion.weakness.experiments, *weakness.experiments])
+            )
         elif earlier := self._earlier_damage(occurrence):
             self._confirm(application, _as_intermittent(occurrence, earlier))
         elif may_repeat:
@@ -135,12 +150,20 @@ class Weaknesses:
     def give_up(self, test: PlannedTest, doubt: str) -> None:
         self._unconfirmed += [replace(occurrence.weakness, doubt=doubt) for occurrence in self.suspected.pop(test, [])]
 
+    def _suspected_damage(self, occurrence: Occurrence) -> Occurrence | None:
+        """Return the same lasting damage from another fault, which still awaits its repetition."""
+        faults = set(occurrence.weakness.experiments)
+        suspicions = (seen for occurrences in self.suspected.values() for seen in occurrences)
+        others = (seen for seen in suspicions if faults.isdisjoint(seen.weakness.experiments))
+        same = (seen for seen in others if _is_clear_damage(seen) and _is_same(seen.weakness, occurrence.weakness))
+        return next(same, None) if _is_clear_damage(occurrence) else None
+
     def _earlier_damage(self, occurrence: Occurrence) -> Weakness | None:
         """Return the same lasting damage from an earlier fault, whose own repetition did not confirm it.
 
         Failed requests are not confirmed in this way, because two shared faults may each have slowed the cluster down.
         """
-        if occurrence.rivals or occurrence.weakness.invariant not in (Invariant.RECOVERY, Invariant.INTEGRITY):
+        if occurrence.rivals or occurrence.weakness.invariant not in LASTING:
             return None
         return next((earlier for earlier in self._unconfirmed if _is_same(earlier, occurrence.weakness)), None)
 
@@ -194,6 +217,11 @@ def _as_intermittent(occurrence: Occurrence, earlier: Weakness) -> Occurrence:
         evidence=f"{occurrence.weakness.evidence}; it does not happen in every such fault",
     )
     return dataclasses.replace(occurrence, weakness=weakness, is_intermittent=True)
+
+
+def _is_clear_damage(occurrence: Occurrence) -> bool:
+    """Return whether it lasts, has only one possible cause, and came with its fault instead of some time later."""
+    return occurrence.weakness.invariant in LASTING and not (occurrence.rivals or occurrence.watch_s)
 
 
 def _needs_no_repetition(occurrence: Occurrence) -> bool:

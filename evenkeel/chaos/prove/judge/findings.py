@@ -43,7 +43,7 @@ from evenkeel.chaos.prove.judge import (
     strengths,
 )
 from evenkeel.chaos.prove.judge.comparison import CellOutcome
-from evenkeel.chaos.prove.judge.confirmation import Weaknesses, with_acceptance
+from evenkeel.chaos.prove.judge.confirmation import LASTING, Weaknesses, with_acceptance
 from evenkeel.chaos.prove.judge.diagnosis import diagnose
 from evenkeel.chaos.prove.judge.repetition import is_repeated_by_rollback
 from evenkeel.chaos.prove.judge.scene import Scene
@@ -54,7 +54,6 @@ from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, Result, Verdict
 from evenkeel.report.plan import describe_weakness
 
 MAX_ATTEMPTS = 3  # the most faults that a test gets without sharing them with other victims
-_LASTING = (Invariant.RECOVERY, Invariant.INTEGRITY)
 NEVER_RESPONDED = "its requests fail without any fault; check its targetPort, its NetworkPolicies and `probes`"
 UNCLEAR = "its fault was overloaded, shared or disturbed by others, and there was no time to repeat it"
 
@@ -125,7 +124,7 @@ class Findings:
         lasting = {
             test
             for test, occurrences in self.weaknesses.suspected.items()
-            if all(seen.weakness.invariant in _LASTING or seen.weakness.was_killed for seen in occurrences)
+            if all(seen.weakness.invariant in LASTING or seen.weakness.was_killed for seen in occurrences)
         }
         return (self.weaknesses.alone - lasting) | self._unclear
 

@@ -31,6 +31,7 @@ class Constraints:
     exclusive: Collection[PlannedTest] = ()  # no other lane may have a fault beside theirs
     busy_s: Mapping[Lane, float] = field(default_factory=dict)  # as in `Plan`
     first: Collection[PlannedTest] = ()  # their faults are repetitions, which come first
+    confirming: Collection[PlannedTest] = ()  # their faults may spare a repetition, so they precede it, and alone
     required: Collection[FaultKind] = ()  # a repetition of such a fault is outside the time limit
     due: Collection[FaultKind] = ()  # one fault of each of these kinds is outside the time limit
     slowdowns: Mapping[FaultKind, float] = field(default_factory=dict)  # measured over estimated duration
@@ -43,18 +44,20 @@ def make_plan(application: Application, tests: Iterable[PlannedTest], constraint
     Repetitions get their time first, then the most urgent faults, and then those that take the least time per test.
     """
     options, untested = _options(application, tests, constraints)
+    alone = {*constraints.alone, *constraints.confirming}
     faults = [
         durations.with_duration(application, replace(fault, lane=lane), constraints.slowdowns.get(kind, 1.0))
         for (kind, workload, lane), victims_by_test in options.items()
-        for fault in grouping.group(application.about(workload), kind, victims_by_test, constraints.alone)
+        for fault in grouping.group(application.about(workload), kind, victims_by_test, alone)
     ]
 
     def is_repetition(fault: PlannedFault) -> bool:
         return any(test in constraints.first for test in fault.tests)
 
-    def priority(fault: PlannedFault) -> tuple[bool, object, float]:
+    def priority(fault: PlannedFault) -> tuple[bool, bool, object, float]:
         most_urgent = min(urgency(application, test, constraints.results) for test in fault.tests)
-        return not is_repetition(fault), most_urgent, fault.seconds / len(fault.tests)
+        may_confirm = any(test in constraints.confirming for test in fault.tests)
+        return not may_confirm, not is_repetition(fault), most_urgent, fault.seconds / len(fault.tests)
 
     fitting = []
     due = set(constraints.due)

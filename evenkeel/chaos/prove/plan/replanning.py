@@ -47,6 +47,7 @@ class Replanner:
         self._alone: set[PlannedTest] = set()
         self.lanes: Sequence[Lane] = ()
         self.exclusive: Collection[PlannedTest] = ()
+        self.confirming: Collection[PlannedTest] = ()
         self.max_faults = lanes.MAX_LANES
         self._have_pods_moved = False
         self._totals_s: dict[FaultKind, tuple[float, float]] = {}  # as measured, and as estimated
@@ -88,6 +89,7 @@ class Replanner:
                 exclusive=self.exclusive,
                 busy_s={other.fault.lane: other.remaining_s for other in running or ()},
                 first=first,
+                confirming=self.confirming,
                 required=self._required,
                 due=self._due,
                 slowdowns={kind: max(1.0, took / due) for kind, (took, due) in self._totals_s.items()},

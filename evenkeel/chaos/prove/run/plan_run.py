@@ -407,7 +407,7 @@ class PlanRun:
         """
         replanner, findings = self._replanner, self.findings
         replanner.separate(findings.weaknesses.alone)
-        replanner.exclusive = findings.exclusive
+        replanner.exclusive, replanner.confirming = findings.exclusive, findings.weaknesses.confirming
         replanner.max_faults = max(1, (lanes.MAX_LANES >> findings.overloads) - findings.lane_overloads)
         replanner.lanes = self._lanes if replanner.max_faults > 1 and self._traffic.allows(self._lanes) else ()
         is_stale = self._is_stale and not running

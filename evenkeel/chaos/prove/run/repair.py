@@ -17,6 +17,7 @@ from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.clients.functions.journeys import Settlement
 from evenkeel.chaos.clients.probes.default_requests import WARM_UP_S
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.prove.judge.confirmation import LASTING
 from evenkeel.chaos.prove.judge.trial import Requests, Trial
 from evenkeel.chaos.prove.plan import durations
 from evenkeel.chaos.prove.plan.model import Application, PlannedFault
@@ -158,9 +159,12 @@ class Repairer:
         while roots := [name for name in sorted(left - tried) if application.is_root(name, left)]:
             tried.update(roots)
             progress.record(f"restarting what does not recover by itself: {', '.join(roots)}")
+            # A restart lets good and bad pods alternate. Only a service that did so before may hide its failures.
+            flapping = {requests.service for requests in traffic.requests() if requests.is_flapping}
             restarted = run_concurrently(partial(self._restart, application), roots)
             done = [name for name in roots if restarted[name]]
             now = clock.now()
+            traffic.renewed.update(dict.fromkeys(set(done) - flapping, now))
             traffic.wait_until_steady(done, WARM_UP_S, since=now)
             # Give the callers time to recover only if all restarted services work again.
             traffic.wait_until_steady(left, CURE_TIMEOUT_S if traffic.failing().isdisjoint(done) else 0, since=now)
@@ -339,8 +343,7 @@ def _is_known_to_lose_work(application: Application, fault: PlannedFault) -> boo
 
 
 def _known_cures(application: Application, fault: PlannedFault) -> set[str]:
-    lasting = {Invariant.RECOVERY, Invariant.INTEGRITY}
-    return {name for name in _curable(application, fault) if application.services[name].violates & lasting}
+    return {name for name in _curable(application, fault) if application.services[name].violates.intersection(LASTING)}
 
 
 def _possible_cures(
