@@ -2,6 +2,7 @@
 
     python -m benchmarks.speed table [ROW ...] [--context kind-NAME] [--runs DIR] [--rounds 3]
     python -m benchmarks.speed cases [CASE ...] [--variant broken fixed] [--together 5] [--scenario NAMES] [--time 60m]
+                                     [--overloaded]
     python -m benchmarks.speed breakdown RUN_DIRECTORY ... [--faults]
 
 `table` and `cases` need Linux, root, Docker and kind. Without --context, they create a cluster and delete it again.
@@ -201,7 +202,10 @@ def check_cases(arguments: argparse.Namespace, results: Results) -> None:
                 title = f"{variant}: {', '.join(group)}"
                 with results.attempt(title):
                     directory = results.directory / f"{number}-{variant}"
-                    results.add_run(title, cases.prove(opened, directory, group, variant, options))
+                    outcome = cases.prove(
+                        opened, directory, group, variant, options, is_overloaded=arguments.overloaded
+                    )
+                    results.add_run(title, outcome)
 
 
 def show_breakdowns(arguments: argparse.Namespace) -> None:
@@ -234,6 +238,7 @@ def _parser() -> argparse.ArgumentParser:
     command.add_argument("--together", type=_positive, default=5, metavar="N", help="the cases in one run; default: 5")
     command.add_argument("--scenario", metavar="NAMES", help=f"as for `prove`; the table uses {ON_PODS}")
     command.add_argument("--time", metavar="DURATION", help="as for `prove`")
+    command.add_argument("--overloaded", action="store_true", help="keep the CPUs busy; use it with the fixed variants")
     command.set_defaults(job=check_cases)
 
     command = commands.add_parser("breakdown", help="show where the time of saved runs went")

@@ -6,7 +6,7 @@ import json
 import re
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, nullcontext
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -30,6 +30,7 @@ from tests.lab.incidents.proving import OPTIONS, Proof
 
 Cause = tuple[str, str, str]  # as in `incidents.CAUSES`
 EXIT_CODES = (0, EXIT_FAILED, EXIT_NOTHING_EVALUATED)  # of a run that has a result
+BUSY_NAMESPACE = "benchmark-busy"
 _FIRST_PLAN = re.compile(r"Plan for .*?about\s+(\d+)\s+(s|min)\b", re.DOTALL)
 
 
@@ -91,7 +92,15 @@ def _describe(cause: Cause) -> str:
     return f"{weakness} in {service}" + (f" (dependency {dependency})" if dependency else "")
 
 
-def prove(cluster: Cluster, directory: Path, cases: Sequence[str], variant: str, options: Sequence[str]) -> Outcome:
+def prove(
+    cluster: Cluster,
+    directory: Path,
+    cases: Sequence[str],
+    variant: str,
+    options: Sequence[str],
+    *,
+    is_overloaded: bool = False,
+) -> Outcome:
     """Install one variant of the cases in a new namespace, and time `prove` with these further `options`."""
     directory.mkdir()
     file = incidents.write_policy(directory, cases, node_pods=False)
@@ -104,7 +113,7 @@ def prove(cluster: Cluster, directory: Path, cases: Sequence[str], variant: str,
         policy["probes"].setdefault(f"{NAMESPACE}/{entry}", [{"path": "/", "timeout_s": 3, "rate": 2}])
     file.write_text(yaml.safe_dump(policy))
     command = ["evenkeel", "prove", f"-n{NAMESPACE}", f"--context={cluster.name}", f"--policy={file}", "--run-dir=run"]
-    with _installed(cluster, cases, variant):
+    with _installed(cluster, cases, variant), _overload(cluster) if is_overloaded else nullcontext():
         finished = timed([*command, *OPTIONS, *options], directory, codes=EXIT_CODES, show=True)
     expected = [incidents.CAUSES[case] for case in cases if variant == "broken"]
     allowed = [cause for case, cause in incidents.IN_BOTH_VARIANTS.items() if case in cases]
@@ -134,6 +143,14 @@ def _installed(cluster: Cluster, cases: Sequence[str], variant: str) -> Iterator
             disks.enter_context(_volume(cluster, disk))
         kubectl(cluster, "apply", "-f-", stdin=yaml.safe_dump_all(objects))
         clusters.await_workloads(cluster, NAMESPACE)
+        yield
+
+
+@contextmanager
+def _overload(cluster: Cluster) -> Iterator[None]:
+    with clusters.namespace(cluster, BUSY_NAMESPACE):
+        kubectl(cluster, "apply", f"-n{BUSY_NAMESPACE}", "-f-", stdin=incidents.BUSY_PODS)
+        kubectl(cluster, "rollout", "status", "daemonset/busy", f"-n{BUSY_NAMESPACE}")
         yield
 
 

@@ -61,6 +61,7 @@ def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, 
     traffic = MagicMock(requests=lambda: sent, failing=lambda: set(failing), pods=list, noise={})
     traffic.unsteady = lambda: PlanTraffic.unsteady(traffic)
     traffic.settle.return_value = {}
+    traffic.settle_since.return_value = {}
     traffic.stalled.return_value = set()
     traffic.journeys = ["buy"]
     traffic.settle_again = lambda *_: traffic.settle.return_value
@@ -494,3 +495,15 @@ def test_a_service_that_breaks_during_a_long_baseline_does_not_become_noisy() ->
     running, traffic = executor(requests(WEB), requests(API, Failing(30)))
     running._baseline(SHOP, long=True)
     assert [noted.args[0].service for noted in traffic.add_undisturbed.call_args_list] == [WEB]
+
+
+@pytest.mark.parametrize(("lost", "sizes"), [(10, [{}, {"buy": 8}]), (0, [{"buy": 24}, {"buy": 24}])])
+def test_a_known_stall_that_shows_at_once_needs_no_large_sample(restarted: list[str], lost: int, sizes) -> None:
+    running, traffic = executor(requests(WEB), journey())
+    losing(traffic, after_waiting=4)
+    running.repairer.cures["buy"] = WEB
+    traffic.settle_since = lambda names, _: dict.fromkeys(names, Settlement(16, lost, ""))
+    traffic.stalled.side_effect = lambda journeys, *_: set() if restarted else set(journeys)
+    recorded = running.repair(known_to_violate(WEB, Invariant.INTEGRITY), trial(KILL, *traffic.requests()))
+    assert [call.args[0] for call in traffic.stalled.call_args_list] == sizes
+    assert recorded.resumed == {"buy": WEB}

@@ -5,7 +5,7 @@ A journey is stalled if its calls succeed but its new work keeps being lost. It 
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from math import ceil, inf
@@ -133,9 +133,8 @@ class Repairer:
         }
         given_up = dead | self.stalled
         self.traffic.given_up |= given_up
-        losing = {name for name, settlement in work.items() if settlement.lost and not settlement.problem}
         checks_integrity = Invariant.INTEGRITY in trial.fault.procedure.invariants and not is_overloaded
-        unexplained = losing - resumed.keys() - given_up
+        unexplained = _losing(work).keys() - resumed.keys() - given_up
         return replace(
             trial,
             work=work,
@@ -212,20 +211,23 @@ class Repairer:
         checked_from = clock.now()
         work |= traffic.settle(until, skipped | hurried)
         work |= traffic.settle_again(hurried, until) if hurried else {}
-        losing = {name: settlement for name, settlement in work.items() if settlement.lost and not settlement.problem}
-        # To tell whether a journey still loses work, wait for so many new calls that `EXPECTED_LOSSES` would be lost.
-        samples = {
-            name: ceil(EXPECTED_LOSSES * settlement.accepted / settlement.lost) for name, settlement in losing.items()
-        }
+        losing = _losing(work)
         # Work from before this time is not checked after the next fault. The work of the new calls is checked, so that
         # the next fault has something stored that it can lose.
         self._note_disturbance(clock.now() if losing else trial.healthy)
+        # A known stall needs no large sample, if it shows in the calls that were accepted during that check.
+        relapsed = _losing(traffic.settle_since(has_known_cure & losing.keys(), checked_from))
+        # To tell whether a journey still loses work, wait for so many new calls that `EXPECTED_LOSSES` would be lost.
+        samples = {
+            name: ceil(EXPECTED_LOSSES * each.accepted / each.lost) for name, each in (losing | relapsed).items()
+        }
 
         def stalled(journeys: Collection[str]) -> set[str]:
             return traffic.stalled({name: samples[name] for name in journeys}, clock.now())
 
         # The calls that were accepted while the earlier ones were checked are the first sample.
-        first_sample = traffic.stalled(samples, checked_from, has_known_cure)
+        unknown = {name: size for name, size in samples.items() if name not in relapsed}
+        first_sample = {*relapsed, *traffic.stalled(unknown, checked_from, has_known_cure)}
         resumed, incurable = self._search_cure(application, trial, first_sample, stalled)
         self.stalled |= incurable
         # Work that seemed lost may only have been waiting for the restarted service, so check it again.
@@ -334,6 +336,10 @@ class Repairer:
         finally:
             self._note_disturbance(clock.now())
         return not self.was_interrupted()
+
+
+def _losing(work: Mapping[str, Settlement]) -> dict[str, Settlement]:
+    return {name: settlement for name, settlement in work.items() if settlement.lost and not settlement.problem}
 
 
 def _is_known_to_lose_work(application: Application, fault: PlannedFault) -> bool:

@@ -469,6 +469,11 @@ class PlanTraffic:
             if journey.name in names
         }
 
+    def settle_since(self, names: Collection[str], since: float) -> dict[str, Settlement]:
+        """Check the latest work of the named journeys, without waiting long for any that is late."""
+        journeys, now = (journey for journey in self._journeys if journey.name in names), clock.now()
+        return {journey.name: journey.settle(now, RECHECK_PATIENCE_S, since) for journey in journeys}
+
     def require_done_work(self) -> None:
         """Raise `JourneyError` if a journey's checks fail without any fault, since each fault would be blamed."""
         for journey in self._journeys:
