@@ -156,9 +156,11 @@ def _write_files(cluster: Cluster, directory: Path) -> None:
 
 
 def _await_rest(cluster: Cluster) -> None:
-    """Wait until only the Ready replicas are left, so that no tool pays for the one before it."""
+    """Wait until the killed pod and a run's own namespace are gone, so that no tool pays for the one before it."""
     clusters.await_workloads(cluster, NAMESPACE)
     for _ in attempts(SETTLE_S, every_s=1.0):
-        if len(kubectl(cluster, "get", "pods", f"-n{NAMESPACE}", "-oname").split()) == REPLICAS:
+        pods = kubectl(cluster, "get", "pods", f"-n{NAMESPACE}", "-oname").split()
+        ending = kubectl(cluster, "get", "namespaces", "--field-selector=status.phase=Terminating", "-oname")
+        if len(pods) == REPLICAS and not ending.strip():
             return
-    raise BenchmarkError(f"the namespace {NAMESPACE} still has other pods after {SETTLE_S:.0f} s")
+    raise BenchmarkError(f"a pod of {NAMESPACE} or a namespace is still terminating after {SETTLE_S:.0f} s")
