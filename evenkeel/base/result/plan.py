@@ -181,7 +181,7 @@ class PlanResult(Struct, kw_only=True, frozen=True):
     untested: list[Untested] = []
     gaps: Annotated[list[str], Meta(description="the autoscalers and objectives that were not tested, and why")] = []
     services: list[ServiceResult] = []
-    weaknesses: Annotated[list[Weakness], Meta(description="those that a repetition of the fault confirmed")] = []
+    weaknesses: Annotated[list[Weakness], Meta(description="those that are confirmed, normally by a second fault")] = []
     unconfirmed: Annotated[list[Weakness], Meta(description="those that were seen once")] = []
     notes: Annotated[list[str], Meta(description="limits of the run, and estimates that were wrong")] = []
     left_broken: Annotated[list[str], Meta(description="those of the notes that say what could not be repaired")] = []

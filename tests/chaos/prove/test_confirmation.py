@@ -134,6 +134,20 @@ def test_a_rollout_is_not_repeated_if_the_pod_kill_does_the_same_lasting_damage(
     assert (findings.tested[first.fault.tests[0]].verdict, run.exit_code) == (Verdict.FAIL, 1)
 
 
+def test_work_that_a_rollout_has_lost_is_confirmed_by_its_repetition() -> None:
+    work = {"buy": Settlement(19, 4, "")}
+    run = Rehearsal(ALONE, ROLLOUT, Scenario.POD).run(shows(requests(WEB), journey(), work=work))
+    assert [planned.kind for planned in run.faults] == [ROLLOUT, ROLLOUT, Scenario.POD]
+
+
+def test_a_pod_kill_does_not_take_the_time_of_the_repetition_that_it_may_spare() -> None:
+    [rollout], [kill] = fault(ROLLOUT, WEB).tests, fault(Scenario.POD, WEB).tests
+    constraints = Constraints(first=[rollout], confirming=[kill])
+    both = make_plan(ALONE, [rollout, kill], constraints)
+    short = make_plan(ALONE, [rollout, kill], dataclasses.replace(constraints, seconds=both.seconds - 1))
+    assert [[planned.kind for planned in plan.faults] for plan in (both, short)] == [[Scenario.POD, ROLLOUT], [ROLLOUT]]
+
+
 def test_failed_requests_in_two_different_faults_still_need_a_repetition() -> None:
     shop, findings = application(service(WEB, cell(ROLLOUT), cell(Scenario.DRAIN), replicas=2)), Findings()
     for kind in (ROLLOUT, Scenario.DRAIN):

@@ -115,22 +115,6 @@ def test_a_service_with_one_bad_replica_is_restarted_although_its_latest_calls_s
     assert restarted == ["web"]
 
 
-@pytest.mark.parametrize(("renewed", "is_steady"), [(-inf, False), (30, False), (34, True)])
-def test_only_failures_after_all_pods_were_replaced_can_point_to_a_bad_replica(renewed: float, is_steady: bool) -> None:
-    sent = requests(WEB, *(Failing(at, at + 0.25) for at in range(20, 34)))
-    assert replace(sent, renewed=renewed).is_steady is is_steady
-
-
-@pytest.mark.usefixtures("restarted")
-@pytest.mark.parametrize("was_flapping", [True, False])
-def test_a_service_that_failed_only_at_times_is_watched_for_longer_after_its_restart(was_flapping: bool) -> None:
-    periods = [Failing(at, at + 0.25) for at in range(20, END)] if was_flapping else [Failing(1)]
-    running, traffic = executor(requests(WEB, *periods))
-    traffic.renewed = {}
-    running.repairer.restart(SHOP, [WEB])
-    assert traffic.renewed == ({} if was_flapping else {WEB: END})
-
-
 def test_a_service_that_the_restart_of_its_dependency_cures_can_be_tested_again(restarted: list[str]) -> None:
     running, traffic = executor(requests(WEB, Failing(1)))
     traffic.failing = lambda: set() if "db" in restarted else {WEB}
@@ -438,6 +422,7 @@ def test_a_known_cure_comes_before_the_wait_for_late_work_unless_the_damage_is_n
 ) -> None:
     running, traffic = executor(requests(WEB), journey())
     running.repairer.cures["buy"] = WEB
+    running.repairer.cured_after.add(("buy", frozenset({DB})))
     awaited = losing(traffic, after_waiting=0)
     traffic.stalled = lambda journeys, *_: set(journeys) if is_stuck and not restarted else set()
     recorded = running.repair(known_to_violate(WEB, Invariant.RECOVERY), trial(KILL, *traffic.requests()))
@@ -502,8 +487,24 @@ def test_a_known_stall_that_shows_at_once_needs_no_large_sample(restarted: list[
     running, traffic = executor(requests(WEB), journey())
     losing(traffic, after_waiting=4)
     running.repairer.cures["buy"] = WEB
+    running.repairer.cured_after.add(("buy", frozenset({DB})))
     traffic.settle_since = lambda names, _: dict.fromkeys(names, Settlement(16, lost, ""))
     traffic.stalled.side_effect = lambda journeys, *_: set() if restarted else set(journeys)
     recorded = running.repair(known_to_violate(WEB, Invariant.INTEGRITY), trial(KILL, *traffic.requests()))
     assert [call.args[0] for call in traffic.stalled.call_args_list] == sizes
     assert recorded.resumed == {"buy": WEB}
+
+
+@pytest.mark.usefixtures("restarted")
+@pytest.mark.parametrize(("earlier", "is_awaited"), [(DB, False), (API, True)], ids=["the same", "another"])
+def test_a_cure_shortens_the_wait_only_after_the_loss_of_the_same_dependency(earlier: str, is_awaited: bool) -> None:
+    shop = replace(
+        known_to_violate(WEB, Invariant.RECOVERY), calls=[*SHOP.calls, replace(SHOP.calls[0], dependency=API)]
+    )
+    running, traffic = executor(requests(WEB), journey())
+    awaited = losing(traffic, after_waiting=4)
+    traffic.stalled.side_effect = [{"buy"}, set()] * 2
+    for victim in (earlier, DB):
+        awaited.clear()
+        assert running.repair(shop, trial(fault(Scenario.POD, victim), *traffic.requests())).resumed == {"buy": WEB}
+    assert bool(awaited) is is_awaited

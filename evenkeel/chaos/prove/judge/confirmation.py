@@ -220,8 +220,11 @@ def _as_intermittent(occurrence: Occurrence, earlier: Weakness) -> Occurrence:
 
 
 def _is_clear_damage(occurrence: Occurrence) -> bool:
-    """Return whether it lasts, has only one possible cause, and came with its fault instead of some time later."""
-    return occurrence.weakness.invariant in LASTING and not (occurrence.rivals or occurrence.watch_s)
+    """Return whether something stayed broken, right after a fault with only one possible cause.
+
+    Work that was lost during a fault does not count, because each kind of fault loses another share of it.
+    """
+    return (occurrence.lasts or occurrence.is_stalled) and not (occurrence.rivals or occurrence.watch_s)
 
 
 def _needs_no_repetition(occurrence: Occurrence) -> bool:

@@ -45,7 +45,6 @@ class Requests:
     journey: str = ""  # PATH::NAME
     entries: frozenset[str] = frozenset()  # the services to which a journey connects; empty if that is not known
     throttled: Sequence[float] = ()  # when a call was refused with status 429, or held back after that
-    renewed: float = -inf  # when a restart of its service ended, whose failures are no sign of a bad replica
 
     @property
     def is_users(self) -> bool:
@@ -113,7 +112,7 @@ class Requests:
     @property
     def is_flapping(self) -> bool:
         """Whether failures have lately alternated with successes, as they do while one replica is broken."""
-        calls = [call for call in self.history.calls if call.end > self.renewed]
+        calls = self.history.calls
         last = max((number for number, call in enumerate(calls) if not call.ok), default=None)
         if last is None or len(calls) - last > FLAPPING_CALLS or self.history.end - calls[last].end > FLAPPING_S:
             return False

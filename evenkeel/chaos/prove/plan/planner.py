@@ -54,10 +54,12 @@ def make_plan(application: Application, tests: Iterable[PlannedTest], constraint
     def is_repetition(fault: PlannedFault) -> bool:
         return any(test in constraints.first for test in fault.tests)
 
+    def may_confirm(fault: PlannedFault) -> bool:
+        return any(test in constraints.confirming for test in fault.tests)
+
     def priority(fault: PlannedFault) -> tuple[bool, bool, object, float]:
         most_urgent = min(urgency(application, test, constraints.results) for test in fault.tests)
-        may_confirm = any(test in constraints.confirming for test in fault.tests)
-        return not may_confirm, not is_repetition(fault), most_urgent, fault.seconds / len(fault.tests)
+        return not is_repetition(fault), not may_confirm(fault), most_urgent, fault.seconds / len(fault.tests)
 
     fitting = []
     due = set(constraints.due)
@@ -71,6 +73,7 @@ def make_plan(application: Application, tests: Iterable[PlannedTest], constraint
             busy_s = later_s
         else:
             untested += [_without_time(application, test, constraints) for test in fault.tests]
+    fitting.sort(key=lambda fault: not may_confirm(fault))
     return Plan(_with_lanes_first(fitting, constraints), untested, constraints.busy_s)
 
 

@@ -485,20 +485,21 @@ class PlanRun:
         """Run one fault, judge it, and save its history.
 
         If the fault is a repetition that should confirm suspected weaknesses, it is held and watched for as long as
-        those need to show again, and no wait is cut short for damage that is known.
+        those need to show again. In a fault that may confirm one, no wait is cut short for damage that is known.
         """
         fault = job.fault
         with self._lock:
             application = self.application.about(fault.workload)
             suspicions = self.findings.weaknesses.suspected
             suspected = [occurrence for test in fault.tests for occurrence in suspicions.get(test, ())]
+            may_confirm = bool(suspected) or not self.findings.weaknesses.confirming.isdisjoint(fault.tests)
         offered = peak_load.offer(self.estimates, fault, self.settings)
         hold_s = min(max((occurrence.hold_s for occurrence in suspected), default=0.0), self._replanner.remaining_s)
         fault = dataclasses.replace(fault, recovery_s=max(fault.recovery_s, hold_s))
         started = clock.now()
         output = OutputReader(self._traffic.context, self._usual_shapes)
         blocks, trial = Executor(repairer.traffic, repairer, output, job.note_rollback).run(
-            application.without_violations() if suspected else application,
+            application.without_violations() if may_confirm else application,
             fault,
             offered.settings,
             remaining_s=inf if fault.is_required else self._replanner.remaining_s,

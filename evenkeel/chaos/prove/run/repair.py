@@ -52,6 +52,7 @@ class Repairer:
     stalled: set[str] = field(default_factory=set)  # the journeys whose work is not done any more
     restarted: set[str] = field(default_factory=set)
     cures: dict[str, str] = field(default_factory=dict)  # by journey, the service whose restart has cured it before
+    cured_after: set[tuple[str, frozenset[str]]] = field(default_factory=set)  # each journey, with what it had lost
     problems: list[str] = field(default_factory=list)
     _disturbed: dict[str, float] = field(default_factory=dict)  # by journey, until when
     _tried: set[str] = field(default_factory=set)  # the healthy services that were restarted after the latest fault
@@ -158,12 +159,9 @@ class Repairer:
         while roots := [name for name in sorted(left - tried) if application.is_root(name, left)]:
             tried.update(roots)
             progress.record(f"restarting what does not recover by itself: {', '.join(roots)}")
-            # A restart lets good and bad pods alternate. Only a service that did so before may hide its failures.
-            flapping = {requests.service for requests in traffic.requests() if requests.is_flapping}
             restarted = run_concurrently(partial(self._restart, application), roots)
             done = [name for name in roots if restarted[name]]
             now = clock.now()
-            traffic.renewed.update(dict.fromkeys(set(done) - flapping, now))
             traffic.wait_until_steady(done, WARM_UP_S, since=now)
             # Give the callers time to recover only if all restarted services work again.
             traffic.wait_until_steady(left, CURE_TIMEOUT_S if traffic.failing().isdisjoint(done) else 0, since=now)
@@ -205,8 +203,9 @@ class Repairer:
         work = {name: Settlement(0, 0, STALLED) for name in tuple(self.stalled) if not traffic.entries(name)}
         # Damage that is confirmed already does not get the whole `redelivery_s` again.
         loses_work = _is_known_to_lose_work(application, trial.fault)
-        known_cures = _known_cures(application, trial.fault)
-        has_known_cure = {name for name in traffic.journeys if self.cures.get(name) in known_cures}
+        known_cures, lost = _known_cures(application, trial.fault), _taken_away(trial.fault)
+        as_before = (name for name in traffic.journeys if (name, lost) in self.cured_after)
+        has_known_cure = {name for name in as_before if self.cures.get(name) in known_cures}
         hurried = (set(traffic.journeys) if loses_work else has_known_cure) - skipped
         checked_from = clock.now()
         work |= traffic.settle(until, skipped | hurried)
@@ -307,6 +306,7 @@ class Repairer:
             cured |= dict.fromkeys(broken - still_broken(broken), name)
             broken = broken - cured.keys()
         self.cures |= cured
+        self.cured_after.update((journey, _taken_away(trial.fault)) for journey in cured)
         if not untried:
             self._searched_in_vain |= broken
         return cured, broken
@@ -346,6 +346,10 @@ def _is_known_to_lose_work(application: Application, fault: PlannedFault) -> boo
     """Return whether any work that the fault loses would be blamed on services that are confirmed to lose work."""
     origins = [application.services[name] for victim in fault.victims for name in application.origins(fault, victim)]
     return not fault.hits_nodes and all(Invariant.INTEGRITY in service.violates for service in origins)
+
+
+def _taken_away(fault: PlannedFault) -> frozenset[str]:
+    return frozenset(test.dependency or test.service for test in fault.tests)
 
 
 def _known_cures(application: Application, fault: PlannedFault) -> set[str]:

@@ -90,7 +90,6 @@ class PlanTraffic:
         self.context = ExperimentContext(cluster, Rest.for_cluster(cluster), probed)
         self.ignored: set[str] = set()  # the services that somebody else has broken during the run
         self.given_up: set[str] = set()  # the journeys that stay broken, so that nobody waits for them
-        self.renewed: dict[str, float] = {}  # by service, as in `Requests`
         self.probes: Sequence[Probe] = ()
         self.clients = self._expected_clients(application)
         self.responses: dict[str, ServiceResult] = {}  # by service, before any fault
@@ -376,7 +375,6 @@ class PlanTraffic:
                 service,
                 series.probe,
                 throttled=[sample.scheduled for sample in series.throttled],
-                renewed=self.renewed.get(service, -inf),
             )
             for series in (*self._reading.of(self._probes), *(in_flight.requests() if in_flight else ()))
             if self._shows(service := self._rows.get(series.probe.service, ""))
