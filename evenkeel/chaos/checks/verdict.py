@@ -75,15 +75,17 @@ def interference(record: ExperimentRecord) -> str:
     No change excuses a failed integrity check. Changes that only delay pods excuse neither an outage nor a stop, and
     don't matter to an experiment that passes anyway.
     """
-    if not record.interference or any(
-        check.name in INTEGRITY_CHECKS and check.verdict == FAIL for check in record.checks
-    ):
+    if not record.interference or has_failed_integrity(record):
         return ""
     only_delays = all(change.influence is Influence.DELAYS for change in record.interference)
     has_outage = any(request.verdict == FAIL for request in record.request_results) or record.stop is not None
     if only_delays and (has_outage or _undisturbed(record).verdict == PASS):
         return ""
     return describe_changes(record)
+
+
+def has_failed_integrity(record: ExperimentRecord) -> bool:
+    return any(check.name in INTEGRITY_CHECKS and check.verdict == FAIL for check in record.checks)
 
 
 def describe_changes(record: ExperimentRecord) -> str:

@@ -21,6 +21,7 @@ from evenkeel.base.result.measurement import measured_cell
 from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.plan import Omission, Stage, WeaknessKind
 from evenkeel.chaos.clients.functions.journeys import Settlement
+from evenkeel.chaos.history.record import Stop
 from evenkeel.chaos.history.sample import ProbeOutcome
 from evenkeel.chaos.prove.judge import control_group
 from evenkeel.chaos.prove.judge.coverage import Caveat
@@ -28,6 +29,7 @@ from evenkeel.chaos.prove.judge.findings import MAX_ATTEMPTS, Findings
 from evenkeel.chaos.prove.judge.trial import Requests, Trial
 from evenkeel.chaos.prove.plan.model import KUBERNETES_API, Application, PlannedFault
 from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
+from evenkeel.chaos.result import Check
 from evenkeel.cli import prove_text
 from tests.chaos.prove.applications import FAULTS, application, cell, outage, service, worker
 from tests.chaos.prove.trials import (
@@ -155,6 +157,20 @@ def test_failed_requests_in_two_different_faults_still_need_a_repetition() -> No
         findings.add(shop, recorded.fault, concluded(result_of(shop, recorded)), recorded)
     weaknesses = findings.weaknesses
     assert (weaknesses.confirmed, len(weaknesses.suspected), weaknesses.confirming) == ([], 2, set())
+
+
+@pytest.mark.parametrize(
+    ("cpu_wait", "failed_check", "code"),
+    [(0.5, "", 1), (0.95, "", 5), (0.95, "data", 1)],
+    ids=["idle", "overloaded", "overloaded, with a lost write"],
+)
+def test_a_new_pod_that_crashes_fails_the_run_unless_the_cluster_was_overloaded(cpu_wait, failed_check, code) -> None:
+    run, rollout = Rehearsal(ALONE, ROLLOUT), fault(ROLLOUT, WEB)
+    checks = [Check(name=failed_check, verdict=Verdict.FAIL, message="lost")] if failed_check else []
+    shown = concluded(result_of(ALONE, trial(rollout), cpu_wait=cpu_wait, checks=checks))
+    run.findings.add(ALONE, rollout, shown.with_facts(stop=Stop(message="crash", met=True, since_injection_s=9)), None)
+    [result] = run.run(shows()).findings.experiments
+    assert (run.exit_code, bool(result.stop_reason), run.findings.tested) == (code, True, {})
 
 
 def test_a_symptom_confirms_the_cause_that_was_seen_before() -> None:

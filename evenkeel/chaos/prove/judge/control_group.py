@@ -44,8 +44,8 @@ def _was_redeployed(trial: Trial, service: str) -> bool:
 
 def overload(trial: Trial, application: Application) -> str:
     """Return the evidence that the cluster was overloaded during the fault, or an empty string."""
-    if trial.cpu_wait > MAX_CPU_WAIT:
-        return f"processes waited for a CPU {trial.cpu_wait:.0%} of the time"
+    if evidence := cpu_overload(trial.cpu_wait):
+        return evidence
     group = members(trial, application)
     slow = {requests.service or requests.name for requests in group if _has_slowed_down(trial, requests)}
     watched = {requests.service or requests.name for requests in group}
@@ -54,6 +54,10 @@ def overload(trial: Trial, application: Application) -> str:
     if is_majority or len(slow) > 2:
         return f"{join_truncated(sorted(slow))} slowed down without being touched"
     return ""
+
+
+def cpu_overload(cpu_wait: float) -> str:
+    return f"processes waited for a CPU {cpu_wait:.0%} of the time" if cpu_wait > MAX_CPU_WAIT else ""
 
 
 def _has_slowed_down(trial: Trial, requests: Requests) -> bool:

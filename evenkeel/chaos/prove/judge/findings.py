@@ -28,7 +28,7 @@ from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.services import Evidence
 from evenkeel.base.result.verdict import merge
 from evenkeel.chaos.checks.summary import Conclusion
-from evenkeel.chaos.checks.verdict import excused
+from evenkeel.chaos.checks.verdict import excused, has_failed_integrity
 from evenkeel.chaos.history.record import SetAside
 from evenkeel.chaos.prove.judge import (
     advice,
@@ -55,6 +55,7 @@ from evenkeel.report.plan import describe_weakness
 
 MAX_ATTEMPTS = 3  # the most faults that a test gets without sharing them with other victims
 NEVER_RESPONDED = "its requests fail without any fault; check its targetPort, its NetworkPolicies and `probes`"
+OVERLOADED = "the cluster was overloaded"
 UNCLEAR = "its fault was overloaded, shared or disturbed by others, and there was no time to repeat it"
 
 
@@ -185,9 +186,7 @@ class Findings:
             self._repeat_undisturbed(fault, shown, result.reason)
             return
         if trial is None:
-            self._keep(shown)
-            for test in fault.tests:
-                self.give_up(test, bare_reason(result))
+            self._add_unfinished(fault, shown)
             return
 
         self.unsteady.update(trial.unsteady)
@@ -210,7 +209,7 @@ class Findings:
             self.overloads += not trial.has_overlapped
             self.lane_overloads += trial.has_overlapped and trial.injected > self._overloaded_until  # once for all
             self._overloaded_until = trial.ended
-            self._discard(fault, shown, f"the cluster was overloaded: {overload}")
+            self._discard(fault, shown, f"{OVERLOADED}: {overload}")
             return
 
         self._keep(replace(shown, notes=(*shown.notes, *(outcome.check for outcome in outcomes))))
@@ -233,6 +232,17 @@ class Findings:
         if self._results[-1].verdict is PASS and 0 < len(omissions) == len(fault.tests):
             self._results.pop()
             self._keep(self._conclusions.pop().with_facts(refusals=(omissions[0].reason,)))
+
+    def _add_unfinished(self, fault: PlannedFault, shown: Conclusion) -> None:
+        """Give up the tests of a fault that ended early. In an overload, even a new pod's crash blames no service."""
+        result = shown.result()
+        reason, overload = bare_reason(result), control_group.cpu_overload(result.cpu_wait)
+        if overload and result.verdict is FAIL and not has_failed_integrity(shown.record):
+            reason = f"{OVERLOADED}: {overload}; {reason}"
+            shown = shown.with_facts(set_aside=SetAside(reason, is_repeated=False, is_overload=True))
+        self._keep(shown)
+        for test in fault.tests:
+            self.give_up(test, reason)
 
     def _conclude_known(self, application: Application) -> None:
         """Spare a test its repetition, if another fault has confirmed all that it has shown.
