@@ -61,10 +61,9 @@ def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, 
     traffic = MagicMock(requests=lambda: sent, failing=lambda: set(failing), pods=list, noise={})
     traffic.unsteady = lambda: PlanTraffic.unsteady(traffic)
     traffic.settle.return_value = {}
-    traffic.settle_since.return_value = {}
     traffic.stalled.return_value = set()
     traffic.journeys = ["buy"]
-    traffic.settle_again = lambda *_: traffic.settle.return_value
+    traffic.settle_again = lambda names, *_: traffic.settle.return_value if names else {}
     traffic.entries.return_value = frozenset()
     return Executor(traffic, Repairer(SETTINGS, traffic, rolled_out=SHOP.services)), traffic
 
@@ -393,7 +392,8 @@ def losing(traffic: MagicMock, after_waiting: int) -> list[str]:
         awaited.extend({"buy"} - set(skipped))
         return {} if "buy" in skipped else {"buy": Settlement(19, after_waiting, "")}
 
-    traffic.settle, traffic.settle_again = settle, lambda *_: {"buy": Settlement(19, 4, "")}
+    traffic.settle = settle
+    traffic.settle_again = lambda names, _, since=None: {"buy": Settlement(19, 4, "")} if since is None else {}
     return awaited
 
 
@@ -488,7 +488,8 @@ def test_a_known_stall_that_shows_at_once_needs_no_large_sample(restarted: list[
     losing(traffic, after_waiting=4)
     running.repairer.cures["buy"] = WEB
     running.repairer.cured_after.add(("buy", frozenset({DB})))
-    traffic.settle_since = lambda names, _: dict.fromkeys(names, Settlement(16, lost, ""))
+    all_work, new_work = Settlement(19, 4, ""), Settlement(16, lost, "")
+    traffic.settle_again = lambda names, _, since=None: dict.fromkeys(names, all_work if since is None else new_work)
     traffic.stalled.side_effect = lambda journeys, *_: set() if restarted else set(journeys)
     recorded = running.repair(known_to_violate(WEB, Invariant.INTEGRITY), trial(KILL, *traffic.requests()))
     assert [call.args[0] for call in traffic.stalled.call_args_list] == sizes

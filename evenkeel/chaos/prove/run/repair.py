@@ -215,7 +215,7 @@ class Repairer:
         # the next fault has something stored that it can lose.
         self._note_disturbance(clock.now() if losing else trial.healthy)
         # A known stall needs no large sample, if it shows in the calls that were accepted during that check.
-        relapsed = _losing(traffic.settle_since(has_known_cure & losing.keys(), checked_from))
+        relapsed = _losing(traffic.settle_again(has_known_cure & losing.keys(), clock.now(), checked_from))
         # To tell whether a journey still loses work, wait for so many new calls that `EXPECTED_LOSSES` would be lost.
         samples = {
             name: ceil(EXPECTED_LOSSES * each.accepted / each.lost) for name, each in (losing | relapsed).items()

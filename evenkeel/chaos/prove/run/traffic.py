@@ -459,18 +459,13 @@ class PlanTraffic:
         journeys = (journey for journey in self._journeys if journey.name not in skipped)
         return {journey.name: journey.settle(until, self._profile.redelivery_s) for journey in journeys}
 
-    def settle_again(self, names: Collection[str], until: float) -> dict[str, Settlement]:
-        """Check the work of the named journeys once more after a restart. It has had its time, so this waits less."""
+    def settle_again(self, names: Collection[str], until: float, since: float = -inf) -> dict[str, Settlement]:
+        """Check the work of the named journeys once more, without waiting long for any that is late."""
         return {
-            journey.name: journey.settle(until, RECHECK_PATIENCE_S)
+            journey.name: journey.settle(until, RECHECK_PATIENCE_S, since)
             for journey in self._journeys
             if journey.name in names
         }
-
-    def settle_since(self, names: Collection[str], since: float) -> dict[str, Settlement]:
-        """Check the latest work of the named journeys, without waiting long for any that is late."""
-        journeys, now = (journey for journey in self._journeys if journey.name in names), clock.now()
-        return {journey.name: journey.settle(now, RECHECK_PATIENCE_S, since) for journey in journeys}
 
     def require_done_work(self) -> None:
         """Raise `JourneyError` if a journey's checks fail without any fault, since each fault would be blamed."""
