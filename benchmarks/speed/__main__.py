@@ -3,6 +3,7 @@
     python -m benchmarks.speed table [ROW ...] [--context kind-NAME] [--runs DIR] [--rounds 3]
     python -m benchmarks.speed cases [CASE ...] [--variant broken fixed] [--together 5] [--scenario NAMES] [--time 60m]
                                      [--overloaded]
+    python -m benchmarks.speed commands [--services 100 1000] [--runs DIR]
     python -m benchmarks.speed breakdown RUN_DIRECTORY ... [--faults]
 
 `table` and `cases` need Linux, root, Docker and kind. Without --context, they create a cluster and delete it again.
@@ -26,7 +27,7 @@ from typing import NamedTuple
 
 from benchmarks import corpus
 from benchmarks.audit import machine
-from benchmarks.speed import breakdown, cases, cluster, pod_kills
+from benchmarks.speed import breakdown, cases, cluster, offline, pod_kills
 from benchmarks.speed.commands import BenchmarkError, log, timed
 from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.base.result.verdict import EXIT_FAILED
@@ -89,10 +90,10 @@ class Results:
         self.is_good &= outcome.is_right
         summary = f"{_took(outcome)}; {_beside_plan(outcome)}; exit code {outcome.proof.code}; in {outcome.directory}"
         self.details += ["", f"## {title}", "", summary, "", *(f"- {line}" for line in outcome.findings()), ""]
-        self._save()
+        self.save()
         if divided := breakdown.of_run(outcome.directory):
             self.details += [f"    {line}" for line in divided.lines()]
-            self._save()
+            self.save()
 
     @contextmanager
     def attempt(self, *names: str) -> Iterator[None]:
@@ -107,9 +108,9 @@ class Results:
     def _row(self, name: str, *cells: str) -> None:
         self.rows[name] = f"| {' | '.join([JOBS[name].title if name in JOBS else name, *cells])} |"
         log(self.rows[name])
-        self._save()
+        self.save()
 
-    def _save(self) -> None:
+    def save(self) -> None:
         (self.directory / "results.md").write_text(f"{self}\n")
 
     def __str__(self) -> str:
@@ -208,6 +209,11 @@ def check_cases(arguments: argparse.Namespace, results: Results) -> None:
                     results.add_run(title, outcome)
 
 
+def time_commands(arguments: argparse.Namespace, results: Results) -> None:
+    results.details += ["", *offline.table(results.directory, arguments.services)]
+    results.save()
+
+
 def show_breakdowns(arguments: argparse.Namespace) -> None:
     for directory in arguments.directories:
         divided = breakdown.of_run(directory)
@@ -222,9 +228,10 @@ def _positive(text: str) -> int:
 
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    common = argparse.ArgumentParser(add_help=False)
+    saving = argparse.ArgumentParser(add_help=False)
+    saving.add_argument("--runs", type=Path, metavar="DIR", help="a new directory; default: a temporary one")
+    common = argparse.ArgumentParser(add_help=False, parents=[saving])
     common.add_argument("--context", default="", help="a kind cluster that may be disrupted; default: a new one")
-    common.add_argument("--runs", type=Path, metavar="DIR", help="a new directory; default: a temporary one")
     commands = parser.add_subparsers(required=True)
 
     command = commands.add_parser("table", parents=[common], help="time the jobs, and compare them with their aims")
@@ -240,6 +247,10 @@ def _parser() -> argparse.ArgumentParser:
     command.add_argument("--time", metavar="DURATION", help="as for `prove`")
     command.add_argument("--overloaded", action="store_true", help="keep the CPUs busy; use it with the fixed variants")
     command.set_defaults(job=check_cases)
+
+    command = commands.add_parser("commands", parents=[saving], help="time the commands that need no cluster")
+    command.add_argument("--services", nargs="+", type=_positive, default=AUDITED_SERVICES, metavar="N")
+    command.set_defaults(job=time_commands)
 
     command = commands.add_parser("breakdown", help="show where the time of saved runs went")
     command.add_argument("directories", nargs="+", type=Path, metavar="RUN_DIRECTORY")

@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from benchmarks.speed import breakdown, cases, cluster
+from benchmarks.speed import breakdown, cases, cluster, offline
 from benchmarks.speed.__main__ import main
 from benchmarks.speed.breakdown import Activity, Span, Step
 from benchmarks.speed.commands import Finished, timed
@@ -103,3 +103,9 @@ def test_a_cluster_is_created_only_alone_and_is_deleted_after_a_failure(
     assert main(["table", "pytest", "web", f"--runs={tmp_path}/runs"]) == 1
     assert (tmp_path / "calls").read_text().split() == expected
     assert (tmp_path / "runs" / "results.md").read_text().count("failed: ") == 2
+
+
+@pytest.mark.integration
+def test_every_command_without_a_cluster_runs_and_gets_a_figure(tmp_path: Path) -> None:
+    assert main(["commands", "--services=2", f"--runs={tmp_path / 'new'}"]) == 0
+    assert (tmp_path / "new" / "results.md").read_text().count(" s |") == len(offline.COMMANDS)
