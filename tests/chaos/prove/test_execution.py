@@ -14,6 +14,7 @@ from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Invariant, Stage
 from evenkeel.chaos.clients.functions.journeys import JourneyError, Settlement
 from evenkeel.chaos.clients.outages import compute_outage
+from evenkeel.chaos.clients.probes import probes
 from evenkeel.chaos.clients.traffic import outages
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.history.calls import Call
@@ -27,6 +28,7 @@ from evenkeel.chaos.prove.run.late_damage import LateDamage
 from evenkeel.chaos.prove.run.repair import Repairer
 from evenkeel.chaos.prove.run.traffic import PlanTraffic
 from evenkeel.kube.clusters.nodes.pod_filter import LOSS_S
+from evenkeel.kube.rest import Rest
 from tests.chaos.prove.applications import application, service
 from tests.chaos.prove.trials import (
     END,
@@ -393,7 +395,9 @@ def losing(traffic: MagicMock, after_waiting: int) -> list[str]:
         return {} if "buy" in skipped else {"buy": Settlement(19, after_waiting, "")}
 
     traffic.settle = settle
-    traffic.settle_again = lambda names, _, since=None: {"buy": Settlement(19, 4, "")} if since is None else {}
+    traffic.settle_again = lambda names, _, since=None: dict.fromkeys(
+        names if since is None else (), Settlement(19, 4, "")
+    )
     return awaited
 
 
@@ -426,8 +430,32 @@ def test_a_known_cure_comes_before_the_wait_for_late_work_unless_the_damage_is_n
     awaited = losing(traffic, after_waiting=0)
     traffic.stalled = lambda journeys, *_: set(journeys) if is_stuck and not restarted else set()
     recorded = running.repair(known_to_violate(WEB, Invariant.RECOVERY), trial(KILL, *traffic.requests()))
-    expected = ([], ["web"], 4) if is_stuck else (["buy"], [], 0)
-    assert (awaited, restarted, recorded.work["buy"].lost) == expected
+    assert (awaited, restarted, recorded.work["buy"].lost) == (["buy"], ["web"] * is_stuck, 0)
+
+
+@pytest.mark.parametrize(("known", "is_awaited"), [(Invariant.RECOVERY, True), (Invariant.INTEGRITY, False)])
+def test_work_that_is_late_after_a_known_cure_gets_all_its_time_unless_that_service_loses_work(
+    restarted: list[str], known: Invariant, is_awaited: bool
+) -> None:
+    running, traffic = executor(requests(WEB), journey())
+    running.repairer.cures["buy"] = WEB
+    running.repairer.cured_after.add(("buy", frozenset({DB})))
+    losing(traffic, after_waiting=0)
+    traffic.stalled = lambda journeys, *_: set() if restarted else set(journeys)
+    recorded = running.repair(known_to_violate(WEB, known), trial(KILL, *traffic.requests()))
+    assert (recorded.resumed, recorded.work["buy"].lost) == ({"buy": WEB}, 0 if is_awaited else 4)
+
+
+def test_a_stop_condition_sees_the_outage_of_a_service_in_another_lane(monkeypatch: pytest.MonkeyPatch) -> None:
+    down = requests(API, Failing(1))
+    monkeypatch.setattr(Settings, "open_cluster", lambda _: MagicMock())
+    monkeypatch.setattr(Rest, "for_cluster", lambda _: MagicMock())
+    sending = MagicMock(requests=lambda: [MagicMock(probe=down.probe, history=down.history, throttled=[])])
+    monkeypatch.setattr(probes, "patient", lambda *_: sending)
+    traffic = PlanTraffic(SETTINGS, application(*(service(name, aliases=frozenset({name})) for name in (WEB, API))))
+    with traffic.view(frozenset({WEB}), hidden={API}) as view:
+        assert not view.requests()
+        assert down.name in Executor(view, MagicMock())._outage_over(MagicMock(injected=0), limit_s=10)
 
 
 @pytest.mark.usefixtures("restarted")
@@ -500,7 +528,7 @@ def test_a_known_stall_that_shows_at_once_needs_no_large_sample(restarted: list[
 @pytest.mark.parametrize(("earlier", "is_awaited"), [(DB, False), (API, True)], ids=["the same", "another"])
 def test_a_cure_shortens_the_wait_only_after_the_loss_of_the_same_dependency(earlier: str, is_awaited: bool) -> None:
     shop = replace(
-        known_to_violate(WEB, Invariant.RECOVERY), calls=[*SHOP.calls, replace(SHOP.calls[0], dependency=API)]
+        known_to_violate(WEB, Invariant.INTEGRITY), calls=[*SHOP.calls, replace(SHOP.calls[0], dependency=API)]
     )
     running, traffic = executor(requests(WEB), journey())
     awaited = losing(traffic, after_waiting=4)

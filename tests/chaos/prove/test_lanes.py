@@ -17,6 +17,7 @@ from evenkeel.chaos.prove.plan.next_step import reason_to_abort
 from evenkeel.chaos.result import FAIL, UNKNOWN, Result
 from tests.chaos.prove.applications import application, cell, plan, service, targets
 from tests.chaos.prove.trials import Failing, concluded, fault, refused, requests, result_of, trial
+from tests.model.impact.clusters import pdb, shop_object, snapshot
 
 WEB, DB, BLOG, WIKI = "shop/web", "shop/db", "shop/blog", "shop/wiki"
 SHOP = application(
@@ -25,8 +26,13 @@ SHOP = application(
 LANES = [frozenset({WEB, DB}), frozenset({BLOG}), frozenset({WIKI})]
 
 
-def divide(planned):
-    return set(lanes.divide(planned, planned.tests()))
+def divide(planned, *objects):
+    return set(lanes.divide(planned, planned.tests(), snapshot(*objects)))
+
+
+def deployment(name):
+    template = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [{"name": name, "image": name}]}}
+    return shop_object("Deployment", name, "apps/v1", spec={"template": template})
 
 
 def in_lane(kind, name):
@@ -48,6 +54,19 @@ def test_services_that_call_each_other_share_a_lane():
 )
 def test_services_that_share_something_share_a_lane(changed):
     assert divide(changed) == {LANES[0], frozenset({BLOG, WIKI})}
+
+
+@pytest.mark.parametrize(
+    ("selected", "expected"), [(["blog"], set(LANES)), (["blog", "wiki"], {LANES[0], frozenset({BLOG, WIKI})})]
+)
+def test_services_that_share_a_disruption_budget_share_a_lane(selected, expected):
+    selector = {"matchExpressions": [{"key": "app", "operator": "In", "values": selected}]}
+    budget = pdb(maxUnavailable=1, selector=selector)
+    assert divide(SHOP, budget, deployment("blog"), deployment("wiki")) == expected
+
+
+def test_a_quota_leaves_no_lanes():
+    assert divide(SHOP, shop_object("ResourceQuota", "all", spec={"hard": {"pods": "9"}})) == set()
 
 
 def test_a_journey_that_may_reach_any_service_leaves_no_lanes():

@@ -56,6 +56,11 @@ def test_the_weakness_of_the_caller_lists_the_faults_on_the_dependency() -> None
     assert {run.faults[index].victims for index in weakness.experiments} == {(QUEUE,), (CALL,)}
 
 
+def test_a_dependency_that_is_cleared_is_not_known_to_lose_work() -> None:
+    known = rehearse({QUEUE: DURING, CALL: DURING}).findings.with_lessons(application(service(WEB), service(QUEUE)))
+    assert {name for name, each in known.services.items() if each.violates} == {WEB}
+
+
 def test_an_accepted_weakness_of_the_caller_hides_no_other() -> None:
     caller, dependency = (Weakness(WeaknessKind.WORK_LOST, name, "", "") for name in (WEB, QUEUE))
     [test] = fault(Stage.CRASH, QUEUE).tests

@@ -146,7 +146,7 @@ class Findings:
             for call in application.calls
         ]
         services = dict(application.services)
-        for weakness in self.weaknesses.confirmed:
+        for weakness in self.weaknesses.merged():
             if weakness.invariant and not weakness.accepted_by and (service := services.get(weakness.service)):
                 violates = service.violates | {weakness.invariant}
                 services[weakness.service] = dataclasses.replace(service, violates=violates)

@@ -1,6 +1,7 @@
 """Divides an application into lanes, whose faults may run at the same time, and chooses the fault that starts next.
 
-Services that share a call, a workload or a journey are in one lane. A fault without a lane runs while no other does.
+Services that share a call, a workload, a journey or a PodDisruptionBudget are in one lane. A fault without a lane runs
+while no other does.
 """
 
 from __future__ import annotations
@@ -11,6 +12,9 @@ from typing import NamedTuple
 
 from evenkeel.base.result.plan import PlannedTest
 from evenkeel.chaos.prove.plan.model import MAX_VICTIMS, Application, Lane, PlannedFault
+from evenkeel.kube.objects.policy import ResourceQuota
+from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot.views.workloads import workloads_by_budget
 
 MAX_LANES = 5
 
@@ -21,15 +25,24 @@ class Running(NamedTuple):
     is_injected: bool = True  # afterwards it only watches and repairs
 
 
-def divide(application: Application, tests: Iterable[PlannedTest]) -> list[Lane]:
-    """Return lanes with about the same number of tests each, or none if there would be only one."""
+def divide(application: Application, tests: Iterable[PlannedTest], snapshot: Snapshot) -> list[Lane]:
+    """Return lanes with about the same number of tests each, or none if there would be only one.
+
+    Each fault checks a quota or a budget only for itself, so two faults must not draw on the same one.
+    """
     journeys = application.clients.journeys if application.clients else ()
     if not all(journeys):  # one of them may reach any service
+        return []
+    try:
+        if any(snapshot.list_in_namespace(ResourceQuota, name) for name in application.namespaces):
+            return []
+        budgets = [{each.reference for each in selected} for selected in snapshot.derive(workloads_by_budget).values()]
+    except Unreadable:
         return []
     services = application.services
     links = [application.connected_to({name}) | set(service.row.workloads) for name, service in services.items()]
     groups: list[set[str]] = []
-    for link in (*links, *map(set, journeys)):
+    for link in (*links, *map(set, journeys), *filter(None, budgets)):
         linked = [group for group in groups if group & link]
         groups = [*(group for group in groups if group not in linked), link.union(*linked)]
     counts = Counter(test.service for test in tests)

@@ -435,7 +435,7 @@ class Executor:
 
     def _outage_over(self, times: FaultTimes, limit_s: float) -> str:
         """Describe a reason to stop the fault: an outage longer than `limit_s`, or a journey that is not measured."""
-        for requests in self.traffic.requests():
+        for requests in self.traffic.of_all_lanes():
             if requests.journey and requests.history.problem:
                 return f"{requests.name} is no longer measured: {requests.history.problem}"
             outage = compute_outage(requests.history.between(times.injected, inf))

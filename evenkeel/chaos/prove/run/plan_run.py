@@ -71,8 +71,7 @@ from evenkeel.chaos.safety.preflight import RefusedError
 from evenkeel.chaos.safety.state import StateError
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.networking import Service
-from evenkeel.kube.objects.policy import ResourceQuota
-from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.usage import RecordedUsage
 from evenkeel.prometheus import cpu_usage
 from evenkeel.report.plan import describe_fault
@@ -418,16 +417,11 @@ class PlanRun:
             self.plan = replanner.plan(self.application, self._pending(), findings.weaknesses.suspected, running)
 
     def _find_lanes(self) -> list[Lane]:
-        """There are none unless all calls are known. Nor under a quota, which each fault checks only for itself."""
-        declared, snapshot = self.settings.load_profile().dependencies, self.estimates.snapshot
+        """There are none unless all calls are known."""
+        declared = self.settings.load_profile().dependencies
         if self.observations is None or not shows_all_calls(self.estimates.application, self.observations, declared):
             return []
-        try:
-            if any(snapshot.list_in_namespace(ResourceQuota, name) for name in self.estimates.application.namespaces):
-                return []
-        except Unreadable:
-            return []
-        found = lanes.divide(self.application, self._pending())
+        found = lanes.divide(self.application, self._pending(), self.estimates.snapshot)
         return found if self._traffic.allows(found) else []
 
     def untested(self, stop_reason: str) -> list[Untested]:

@@ -20,7 +20,7 @@ from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.prove.judge.confirmation import LASTING
 from evenkeel.chaos.prove.judge.trial import Requests, Trial
 from evenkeel.chaos.prove.plan import durations
-from evenkeel.chaos.prove.plan.model import Application, PlannedFault
+from evenkeel.chaos.prove.plan.model import Application, PlannedFault, Service
 from evenkeel.chaos.prove.plan.scenarios import Hits
 from evenkeel.chaos.prove.run import health
 from evenkeel.chaos.prove.run.traffic import PlanTraffic
@@ -231,7 +231,11 @@ class Repairer:
         self.stalled |= incurable
         # Work that seemed lost may only have been waiting for the restarted service, so check it again.
         if resumed:
-            again = self.traffic.settle_again(resumed, until)
+            # Only a service that is known to lose work may be blamed for work that has not had all its time.
+            unblamed = {name for name, cure in resumed.items() if not _loses_work(application.services[cure])}
+            unawaited = hurried & unblamed
+            again = traffic.settle_again(resumed.keys() - unawaited, until)
+            again |= traffic.settle(until, set(traffic.journeys) - unawaited) if unawaited else {}
             work |= {name: again[name] for name in resumed if again[name].lost < work[name].lost}
         if undecided := (hurried & losing.keys()) - resumed.keys():
             if loses_work:
@@ -345,7 +349,11 @@ def _losing(work: Mapping[str, Settlement]) -> dict[str, Settlement]:
 def _is_known_to_lose_work(application: Application, fault: PlannedFault) -> bool:
     """Return whether any work that the fault loses would be blamed on services that are confirmed to lose work."""
     origins = [application.services[name] for victim in fault.victims for name in application.origins(fault, victim)]
-    return not fault.hits_nodes and all(Invariant.INTEGRITY in service.violates for service in origins)
+    return not fault.hits_nodes and all(map(_loses_work, origins))
+
+
+def _loses_work(service: Service) -> bool:
+    return Invariant.INTEGRITY in service.violates
 
 
 def _taken_away(fault: PlannedFault) -> frozenset[str]:

@@ -94,6 +94,7 @@ class PlanTraffic:
         self.clients = self._expected_clients(application)
         self.responses: dict[str, ServiceResult] = {}  # by service, before any fault
         self._journeys = [Journey(reference, backoff=Backoff()) for reference in self._profile.journeys]
+        self._all_journeys = self._journeys  # a view keeps only its own in `_journeys`
         self._ports = {journey.name: journey.ports for journey in self._journeys}
         self._overlapping: list[Journey] = []
         self._lane: Lane = frozenset()
@@ -158,6 +159,12 @@ class PlanTraffic:
             yield view
         finally:
             self._views.remove(view)
+
+    def of_all_lanes(self) -> list[Requests]:
+        """Return the `requests`, including those that this view hides."""
+        whole = copy.copy(self)
+        whole._hidden, whole._journeys = (), self._all_journeys
+        return whole.requests()
 
     def owns(self, service: str) -> bool:
         """Return whether the service may be awaited and repaired through this view."""
