@@ -417,7 +417,7 @@ class PlanRun:
             self.plan = replanner.plan(self.application, self._pending(), findings.weaknesses.suspected, running)
 
     def _find_lanes(self) -> list[Lane]:
-        """There are none unless all calls are known."""
+        """Return no lanes unless every call between the services is known."""
         declared = self.settings.load_profile().dependencies
         if self.observations is None or not shows_all_calls(self.estimates.application, self.observations, declared):
             return []

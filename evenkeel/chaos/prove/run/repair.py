@@ -232,10 +232,11 @@ class Repairer:
         # Work that seemed lost may only have been waiting for the restarted service, so check it again.
         if resumed:
             # Only a service that is known to lose work may be blamed for work that has not had all its time.
-            unblamed = {name for name, cure in resumed.items() if not _loses_work(application.services[cure])}
-            unawaited = hurried & unblamed
-            again = traffic.settle_again(resumed.keys() - unawaited, until)
-            again |= traffic.settle(until, set(traffic.journeys) - unawaited) if unawaited else {}
+            to_await = {
+                name for name in hurried & resumed.keys() if not _loses_work(application.services[resumed[name]])
+            }
+            again = traffic.settle_again(resumed.keys() - to_await, until)
+            again |= traffic.settle(until, set(traffic.journeys) - to_await) if to_await else {}
             work |= {name: again[name] for name in resumed if again[name].lost < work[name].lost}
         if undecided := (hurried & losing.keys()) - resumed.keys():
             if loses_work:
