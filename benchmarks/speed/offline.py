@@ -8,7 +8,6 @@ from pathlib import Path
 
 from benchmarks import corpus
 from benchmarks.speed.commands import log, timed
-from evenkeel.base.result.verdict import EXIT_FAILED
 
 COMMANDS = (  # each may use the files of those before it
     "evenkeel audit manifests --run-dir runs/first",
@@ -44,4 +43,4 @@ def _measure(directory: Path, services: int) -> dict[str, float]:
     (directory / "pytest.ini").touch()
     subprocess.run(["ssh-keygen", "-q", "-ted25519", "-N", "", "-f", directory / "key"], check=True)
     (directory / "signers").write_text(f"Ann {(directory / 'key.pub').read_text()}")
-    return {line: timed(line.split(), directory, codes=(0, EXIT_FAILED)).seconds for line in COMMANDS}
+    return {line: timed(line.split(), directory).seconds for line in COMMANDS}
