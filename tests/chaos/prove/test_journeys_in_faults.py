@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import dataclasses
 from datetime import date
 from pathlib import Path
 
@@ -14,10 +13,9 @@ from evenkeel.base.profile.acceptance import Acceptance, baseline_line
 from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.measurement import worst_measurement
 from evenkeel.base.result.plan import Weakness
-from evenkeel.chaos.history.path_gaps import PathGaps
 from evenkeel.chaos.prove.judge.trial import Requests
 from tests.chaos.prove.applications import application, cell, service
-from tests.chaos.prove.trials import Failing, Rehearsal, health_checks, journey, requests, trial
+from tests.chaos.prove.trials import Failing, Rehearsal, health_checks, interrupted, journey, requests, trial
 
 WEB = "shop/web"
 
@@ -25,13 +23,6 @@ WEB = "shop/web"
 def exit_code(scenario: Scenario, *sent: Requests) -> int:
     shop = application(service(WEB, cell(scenario, allowed_s=8)))
     return Rehearsal(shop, scenario).run(lambda fault: trial(fault, *sent)).exit_code
-
-
-def interrupted(start: float, end: float) -> Requests:
-    """Return a journey that failed while its relay was away."""
-    failed = journey(Failing(start, end))
-    calls, unmeasured = PathGaps(delays=[(start, end)]).split(failed.history.calls)
-    return dataclasses.replace(failed, history=replace(failed.history, calls=calls, unmeasured=unmeasured))
 
 
 @pytest.mark.parametrize(

@@ -16,7 +16,7 @@ from evenkeel.chaos.prove.plan.model import Clients
 from evenkeel.chaos.prove.plan.next_step import reason_to_abort
 from evenkeel.chaos.result import FAIL, UNKNOWN, Result
 from tests.chaos.prove.applications import application, cell, plan, service, targets
-from tests.chaos.prove.trials import Failing, concluded, fault, refused, requests, result_of, trial
+from tests.chaos.prove.trials import Failing, concluded, fault, interrupted, refused, requests, result_of, trial
 from tests.model.impact.clusters import pdb, shop_object, snapshot
 
 WEB, DB, BLOG, WIKI = "shop/web", "shop/db", "shop/blog", "shop/wiki"
@@ -112,9 +112,10 @@ def test_lanes_together_start_no_more_pods_than_one_fault_may(is_injected, start
     assert lanes.next_fault(replace(SHOP, max_starts=1), waiting, running).kind is starts
 
 
-def findings_after(recorded):
+def findings_after(*trials):
     findings = Findings()
-    findings.add(SHOP, recorded.fault, concluded(result_of(SHOP, recorded)), recorded)
+    for recorded in trials:
+        findings.add(SHOP, recorded.fault, concluded(result_of(SHOP, recorded)), recorded)
     return findings
 
 
@@ -168,14 +169,36 @@ def test_damage_that_lasts_until_a_restart_is_confirmed_beside_other_lanes():
 
 @pytest.mark.parametrize(
     ("sent", "cpu_wait"),
-    [(requests(BLOG, stalls=[(3, 6)]), 0), (requests(BLOG, refused(2, 5)), 1)],
-    ids=["a client had no CPU", "the cluster had none"],
+    [
+        ([requests(BLOG, stalls=[(3, 6)])], 0),
+        ([requests(BLOG), interrupted(2, 9)], 0),
+        ([requests(BLOG, refused(2, 5))], 1),
+    ],
+    ids=["a client had no CPU", "the relay had none", "the cluster had none"],
 )
 def test_a_fault_that_other_lanes_may_have_starved_runs_again_without_them(sent, cpu_wait):
     rollout = in_lane(Scenario.ROLLOUT, BLOG)
-    findings = findings_after(trial(rollout, sent, has_overlapped=True, cpu_wait=cpu_wait))
+    findings = findings_after(trial(rollout, *sent, has_overlapped=True, cpu_wait=cpu_wait))
     assert (findings.pending(rollout.tests), findings.exclusive) == (list(rollout.tests), set(rollout.tests))
     assert findings.weaknesses.suspected == {}
+
+
+@pytest.mark.parametrize(
+    ("sent", "facts"),
+    [
+        ([requests(BLOG, stalls=[(3, 6)])], {}),
+        ([requests(BLOG), interrupted(2, 9)], {}),
+        ([requests(BLOG, Failing(1))], {"restarted": {BLOG: True}, "cpu_wait": 1}),
+    ],
+    ids=["a client had no CPU", "the relay had none", "the cluster had none"],
+)
+def test_a_weakness_is_still_confirmed_after_other_lanes_have_starved_its_repetition(sent, facts):
+    crash = in_lane(Stage.CRASH, BLOG)
+    broken = trial(crash, requests(BLOG, Failing(1)), restarted={BLOG: True})
+    findings = findings_after(replace(broken, has_overlapped=True), trial(crash, *sent, has_overlapped=True, **facts))
+    assert (set(findings.weaknesses.suspected), findings.exclusive) == (set(crash.tests), set(crash.tests))
+    findings.add(SHOP, crash, concluded(result_of(SHOP, broken)), broken)
+    assert [weakness.kind for weakness in findings.weaknesses.confirmed] == [WeaknessKind.NO_RECOVERY]
 
 
 @pytest.mark.parametrize(

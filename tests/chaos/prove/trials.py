@@ -18,6 +18,7 @@ from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.probes.probes import HANG_S
 from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.fault_times import WallClock
+from evenkeel.chaos.history.path_gaps import PathGaps
 from evenkeel.chaos.history.pod_lives import PodLife
 from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.history.record import ExperimentRecord, Influence, Interference
@@ -183,3 +184,10 @@ class Rehearsal:
     @property
     def exit_code(self) -> int:
         return exit_status(self.findings.plan_result(self.untested), self.findings.experiments, named=False)[0]
+
+
+def interrupted(start: float, end: float) -> Requests:
+    """Return a journey that failed while its relay was away."""
+    failed = journey(Failing(start, end))
+    calls, unmeasured = PathGaps(delays=[(start, end)]).split(failed.history.calls)
+    return dataclasses.replace(failed, history=replace(failed.history, calls=calls, unmeasured=unmeasured))

@@ -188,16 +188,29 @@ def _with_gaps(application: Application, trial: Trial, test: PlannedTest) -> lis
 
 
 def may_show_more_alone(application: Application, trial: Trial, test: PlannedTest) -> bool:
-    """Return whether the other victims of a shared fault, or other lanes, may have kept it from covering the test.
+    """Return whether the other victims of a shared fault may have kept it from covering the test.
 
     Together they may have starved the test's clients of CPU. One may also have stopped sending requests or jobs to the
     test's service, so that the service made no calls.
     """
-    is_shared = len(trial.fault.victims) > 1
     gaps = _with_gaps(application, trial, test)
-    if any(requests.was_throttled_since(trial.injected) for requests in gaps):
-        return False  # another fault would meet the same rate limit
-    return (bool(gaps) and (is_shared or trial.has_overlapped)) or (is_shared and _is_idle(application, trial, test))
+    if len(trial.fault.victims) == 1 or _is_throttled(trial, gaps):
+        return False
+    return bool(gaps) or _is_idle(application, trial, test)
+
+
+def was_starved_by_lanes(application: Application, trial: Trial, test: PlannedTest) -> bool:
+    """Return whether the test's clients, or their relay, missed calls while other lanes had faults."""
+    gaps = _with_gaps(application, trial, test)
+    if not trial.has_overlapped or _is_throttled(trial, gaps):
+        return False
+    limit_s = application.limit_s(test.service, test.kind)
+    return bool(gaps) or any(_relay_gaps(trial, _reaching(application, trial, test), limit_s))
+
+
+def _is_throttled(trial: Trial, clients: Sequence[Requests]) -> bool:
+    """Another fault would meet the same rate limit."""
+    return any(requests.was_throttled_since(trial.injected) for requests in clients)
 
 
 def _is_idle(application: Application, trial: Trial, test: PlannedTest) -> bool:

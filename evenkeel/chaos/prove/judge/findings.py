@@ -76,7 +76,7 @@ class Findings:
     _results: list[Result] = field(default_factory=list)  # of `_conclusions`, without the checks for weaknesses
     _blackholed: dict[tuple[str, str], ServiceCall] = field(default_factory=dict)  # the calls that have had a blackhole
     _steady: set[str] = field(default_factory=set)  # services that have responded
-    _unclear: set[PlannedTest] = field(default_factory=set)  # their fault overloaded the cluster
+    _unclear: set[PlannedTest] = field(default_factory=set)  # their fault was overloaded, starved or disturbed
     _attempts: Counter[PlannedTest] = field(default_factory=Counter)
     _disturbed: Counter[PlannedTest] = field(default_factory=Counter)  # faults during which others changed the victim
     _measured_cells: dict[PlannedTest, Cell] = field(default_factory=dict)
@@ -209,7 +209,7 @@ class Findings:
             self.overloads += not trial.has_overlapped
             self.lane_overloads += trial.has_overlapped and trial.injected > self._overloaded_until  # once for all
             self._overloaded_until = trial.ended
-            self._discard(fault, shown, f"{OVERLOADED}: {overload}")
+            self._discard(trial, shown, f"{OVERLOADED}: {overload}")
             return
 
         self._keep(replace(shown, notes=(*shown.notes, *(outcome.check for outcome in outcomes))))
@@ -279,10 +279,14 @@ class Findings:
         """Record the result of the latest fault for one test: tested, not measured, or in need of another fault.
 
         `seen` has the weaknesses that this fault showed for it, and `cells` has its measured cells of the failure
-        matrix. The test stays pending, and gets another fault, if other victims of the same fault may have hidden its
-        result, or if a weakness must be repeated.
+        matrix. The test stays pending, and gets another fault, if other lanes or other victims of the same fault may
+        have hidden its result, or if a weakness must be repeated.
         """
         alone = self.weaknesses.alone  # the tests whose next fault must hit no other victim
+        if not seen and coverage.was_starved_by_lanes(application, trial, test):
+            alone.add(test)
+            self._unclear.add(test)
+            return
         if not seen and test not in alone and coverage.may_show_more_alone(application, trial, test):
             alone.add(test)
             return
@@ -388,17 +392,21 @@ class Findings:
         self.tested.pop(test, None)
         self.unmeasured[test] = Untested(test, Omission.NOT_MEASURED, reason)
 
-    def _discard(self, fault: PlannedFault, shown: Conclusion, reason: str) -> None:
+    def _discard(self, trial: Trial, shown: Conclusion, reason: str) -> None:
         """Keep the result of a fault that overloaded the cluster, but blame no service for it.
 
-        Its tests get another fault with fewer victims, unless they have had too many attempts.
+        Its tests get another fault with fewer victims, unless they have had too many attempts. Other lanes never
+        cost a test its last attempt.
         """
+        fault = trial.fault
         self._unclear.update(fault.tests)
         # An overload halves the number of workloads that may start pods at once. That does not shrink a packet filter,
         # which starts no pods, so each of its tests gets a fault of its own.
         if fault.procedure.is_held:
             self.weaknesses.alone.update(fault.tests)
-        given_up = [test for test in fault.tests if self._attempts[test] >= MAX_ATTEMPTS - 1]
+        given_up = [
+            test for test in fault.tests if self._attempts[test] >= MAX_ATTEMPTS - 1 and not trial.has_overlapped
+        ]
         for test in given_up:
             self.give_up(test, reason)
         self._keep(shown.with_facts(set_aside=SetAside(reason, is_repeated=not given_up, is_overload=True)))
