@@ -193,23 +193,26 @@ def may_show_more_alone(application: Application, trial: Trial, test: PlannedTes
     Together they may have starved the test's clients of CPU. One may also have stopped sending requests or jobs to the
     test's service, so that the service made no calls.
     """
-    gaps = _with_gaps(application, trial, test)
-    if len(trial.fault.victims) == 1 or _is_throttled(trial, gaps):
+    if len(trial.fault.victims) <= 1:
         return False
+    gaps = _with_gaps(application, trial, test)
+    if _hit_rate_limit(trial, gaps):
+        return False  # a repetition would be throttled too
     return bool(gaps) or _is_idle(application, trial, test)
 
 
 def was_starved_by_lanes(application: Application, trial: Trial, test: PlannedTest) -> bool:
-    """Return whether the test's clients, or their relay, missed calls while other lanes had faults."""
-    gaps = _with_gaps(application, trial, test)
-    if not trial.has_overlapped or _is_throttled(trial, gaps):
+    """Return whether the test's measurement has a gap, which the faults of other lanes may have caused."""
+    if not trial.has_overlapped:
         return False
+    gaps = _with_gaps(application, trial, test)
+    if _hit_rate_limit(trial, gaps):
+        return False  # a repetition would be throttled too
     limit_s = application.limit_s(test.service, test.kind)
     return bool(gaps) or any(_relay_gaps(trial, _reaching(application, trial, test), limit_s))
 
 
-def _is_throttled(trial: Trial, clients: Sequence[Requests]) -> bool:
-    """Another fault would meet the same rate limit."""
+def _hit_rate_limit(trial: Trial, clients: Sequence[Requests]) -> bool:
     return any(requests.was_throttled_since(trial.injected) for requests in clients)
 
 
