@@ -1,7 +1,8 @@
-"""Loads Evenkeel's plugins, so that `pytest suites` works in this repository without `--evenkeel`."""
+"""Loads Evenkeel's plugins and the fixtures in `fixtures/`, so that `pytest --conformance` works in this repository."""
 
 import pytest
 
+from evenkeel.conformance import fixtures
 from evenkeel.plugin import PARTS
 
 
@@ -9,3 +10,4 @@ def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
     """Do not replace this with `pytest_plugins`: pytest rejects that variable when started in another project."""
     for part in PARTS:
         pluginmanager.import_plugin(part)
+    fixtures.load(pluginmanager)

@@ -24,6 +24,7 @@ PARTS = (
     "evenkeel.testing",
     "evenkeel.control_plugin",
     "evenkeel.report.recorder",
+    "evenkeel.conformance.plugin",
 )
 """The modules of the pytest plugins that `--evenkeel` loads."""
 

@@ -18,7 +18,7 @@ from evenkeel.chaos.clients.outages import (
 )
 from evenkeel.chaos.history.probe import REFERENCE
 from evenkeel.chaos.history.sample import Sample, read
-from evenkeel.chaos.load.runner import NAMESPACE_PREFIX
+from evenkeel.chaos.safety.temporary_namespace import LOAD_PREFIX
 from evenkeel.model.impact.estimate import NEGLIGIBLE_OUTAGE_S
 
 MAX_GAP_S = 3.0  # closer failures are one outage: in a partial outage, some requests in between succeed
@@ -247,7 +247,7 @@ def cell_for_target(cell: Cell, target: str) -> Cell | None:
 
 def short_name(row: str) -> str:
     """Return the row's name without the benchmark's generated namespace."""
-    return row.rpartition("/")[2] if row.startswith(NAMESPACE_PREFIX) else row
+    return row.rpartition("/")[2] if row.startswith(LOAD_PREFIX) else row
 
 
 def _tests_cell(cell: Cell, scenario_run: ScenarioRun) -> bool:

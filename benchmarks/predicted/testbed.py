@@ -16,7 +16,7 @@ from evenkeel.chaos.faults.pods import metrics_gone
 from evenkeel.chaos.history.probe import Probe
 from evenkeel.chaos.load import keda
 from evenkeel.chaos.load.apply import Applier
-from evenkeel.chaos.load.runner import NAMESPACE_PREFIX, remove_namespace
+from evenkeel.chaos.safety import temporary_namespace
 from evenkeel.chaos.safety.guard import Guard
 from evenkeel.chaos.safety.guarded import GuardedRest
 from evenkeel.chaos.safety.heal import heal
@@ -168,14 +168,14 @@ def _node_bytes(nodes: Sequence[Node]) -> int:
 @contextmanager
 def deploy_testbed(lab: Lab, names: Sequence[str]) -> Iterator[Testbed]:
     """Deploy the services under their own watchdog, because a fault's watchdog cleans up after each fault."""
-    namespace = f"{NAMESPACE_PREFIX}{secrets.token_hex(3)}"
+    namespace = temporary_namespace.new_name(temporary_namespace.LOAD_PREFIX)
     journal = Journal(journal_path(f"predictions-{namespace}"))
     journal.open(RUNNER_ROLE, lab.reference())
     with Guard(journal) as guard:
         testbed = Testbed(lab, GuardedRest(Rest.for_cluster(lab), guard.check), names, namespace)
         paths = testbed.cluster_scoped_paths()
         journal.record("", rollback(keda.remove, f"remove {', '.join(paths)}", lab, {"paths": paths}))
-        remove = rollback(remove_namespace, f"remove namespace {namespace}", lab, {"namespace": namespace})
+        remove = temporary_namespace.removal(lab, namespace)
         journal.record("", remove)
         restart_prometheus = rollback(metrics_gone.start_prometheus, "start Prometheus again", lab)
         journal.record("", restart_prometheus)

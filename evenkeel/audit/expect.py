@@ -99,6 +99,7 @@ class Expect:
         self.unknown_reasons: list[Reason] = []
         self.unknown_subjects: dict[Reason, str] = {}  # the reference of what each reason is about
         self.notes: list[str] = []
+        self.lowest_counts: dict[str, tuple[int, int]] = {}  # those of `at_least` with their minimums, by unit
         self._checked: dict[str, set[str]] = defaultdict(set)  # the checked objects, by kind
         self._last_subject: Subject | str | None = None  # most controls expect several things of one object in a row
 
@@ -204,6 +205,7 @@ class Expect:
         self, subject: Subject | str, count: int, minimum: int, unit: str, *, path: str, value: Any = None
     ) -> bool:
         """Expect `count` to reach `minimum`; return whether it does. Findings read "has 1 Ready pod(s), wanted 2"."""
+        self.lowest_counts[unit] = min((count, minimum), self.lowest_counts.get(unit, (count, minimum)))
         if count >= minimum:
             return self(subject, True)
         return self(subject, False, f"has {count} {unit}, wanted {minimum}", path=path, value=value)

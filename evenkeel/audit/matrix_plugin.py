@@ -119,18 +119,19 @@ def _estimate_once(config: pytest.Config) -> None:
         failure_matrix = Matrix(reason=f"the estimate failed: {type(error).__name__}: {error}")
     best_effort = {name for name in audit.input.profile.tiers if not audit.input.profile.tier(name).has_objective}
     audit.classifier = FindingClassifier(failure_matrix, confined=bool(audit.input.namespace), best_effort=best_effort)
+    narrowing = None
     if audit.part is not None:
         label = audit.input.profile.owner_label
-        audit.narrowing = Narrowing(audit.part, audit.input.loaded_snapshot, label, failure_matrix.rows)
-        failure_matrix = audit.narrowing.matrix(failure_matrix)
+        narrowing = audit.narrowing = Narrowing(audit.part, audit.input.loaded_snapshot, label, failure_matrix.rows)
+        failure_matrix = narrowing.matrix(failure_matrix)
     if audit.input.environment is not None:
         problems = audit.input.problems()
-        selects = audit.narrowing.has_object if audit.narrowing is not None else None
+        selects = narrowing.has_object if narrowing is not None else None
         measured = coverage.measure_coverage(
             audit.input.loaded_snapshot, audit.input.profile, failure_matrix, problems, selects
         )
-        if audit.narrowing is not None:
-            measured = msgspec.structs.replace(measured, gaps=list(filter(audit.narrowing.has_gap, measured.gaps)))
+        if narrowing is not None:
+            measured = msgspec.structs.replace(measured, gaps=list(filter(narrowing.has_gap, measured.gaps)))
         config.stash[COVERAGE_KEY] = msgspec.structs.replace(
             measured,
             gaps=audit.input.marked_gaps(measured.gaps),

@@ -7,8 +7,9 @@ from typing import NamedTuple
 
 from evenkeel.kube import clusters
 
-CONTROL_SETS = ("standard", "complete")
-"""The sets of controls. Every run includes `standard`; `complete` adds slow controls and rare failures."""
+CONTROL_SETS = ("standard", "complete", "conformance")
+"""The sets of controls. Every run includes `standard`; `complete` adds slow controls and rare failures. `conformance`
+has the faults and load tests of the HA core, which only `--conformance` runs."""
 
 
 class Option(NamedTuple):
@@ -61,6 +62,10 @@ OPTIONS = {
         "FILE",
     ),
     "controls": Option("Run only these ids, layers or severities: APP-01,SYS,high (any), APP+high (both).", "SEL"),
+    "conformance": Option(
+        "Run the HA core, and say whether the cluster conforms. Without --app, it installs an application to test.",
+        default=False,
+    ),
     "complete": Option(
         "Add the slow experiments and load tests; a control named by id in --controls runs without it too.",
         default=False,

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from typing import Protocol
 
 from msgspec.structs import replace
 
@@ -49,6 +50,12 @@ def mismatch(part: Part, snapshots: Sequence[Snapshot], owner_label: str) -> str
 
 def _objects(snapshot: Snapshot) -> Iterator[Object]:
     return (obj for group in (*snapshot.objects.values(), snapshot.other_objects) for obj in group)
+
+
+class ObjectSelection(Protocol):
+    """The objects whose findings count in a run."""
+
+    def has_object(self, reference: str, *, is_platform: bool = False) -> bool: ...
 
 
 class Narrowing:

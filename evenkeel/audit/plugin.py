@@ -27,6 +27,7 @@ from evenkeel.audit.session import AuditSession
 from evenkeel.audit.waivers import Waivers
 from evenkeel.base.inputs import limits
 from evenkeel.base.profile import Profile, ProfileError
+from evenkeel.base.result import ha_core
 from evenkeel.base.result.model import NEEDS_CLUSTER
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.wording import printable
@@ -160,7 +161,13 @@ def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config
     def is_selected(item: pytest.Item) -> bool:
         control = _item_control(item)
         if control is None:
-            return matches is None
+            return matches is None and not audit.option("conformance")
+        if audit.option("conformance"):
+            return control.id in ha_core.BY_ID and (matches is None or matches(control))
+        if control.set == "conformance":
+            if selection.names_control(named, control.id):
+                raise pytest.UsageError(f"{control.id} is a test of the HA core: add --conformance")
+            return False
         if standard_only and control.set != "standard" and not selection.names_control(named, control.id):
             return False
         return matches is None or matches(control)

@@ -24,7 +24,8 @@ from evenkeel.audit.opening import (
     check_single_source,
     open_input,
 )
-from evenkeel.audit.part import Narrowing, mismatch
+from evenkeel.audit.options import OPTIONS
+from evenkeel.audit.part import ObjectSelection, mismatch
 from evenkeel.audit.verdict import ControlOutcome
 from evenkeel.base.confidentiality import free_text
 from evenkeel.base.profile.acceptance import WEAKNESS_KINDS
@@ -58,7 +59,7 @@ class AuditSession:
         self.outcomes: list[ControlOutcome] = []
         self.classifier = FindingClassifier()  # until the failure matrix has been estimated
         self.part: Part | None = None
-        self.narrowing: Narrowing | None = None  # set with the failure matrix, if there is a part
+        self.narrowing: ObjectSelection | None = None  # for a part, it is set with the failure matrix
 
     def ownership(self) -> Ownership:
         """Return the owners of the objects that were read so far."""
@@ -67,6 +68,11 @@ class AuditSession:
     def option(self, name: str) -> Any:
         """Return the value of the option `name`, a key of `evenkeel.audit.options.OPTIONS`."""
         return self.config.getoption(f"evenkeel_{name}")
+
+    @property
+    def names_application(self) -> bool:
+        """Whether the user has given `--app`."""
+        return self.option("app") != OPTIONS["app"].default or pytest_options.is_set(self.config, "app")
 
     def choose_cluster(self) -> None:
         """Choose the cluster, if the options select one, without contacting it. Later calls keep that choice.
@@ -143,7 +149,7 @@ class AuditSession:
     def _input_options(self) -> InputOptions:
         # A pytest run that only happens to load this plugin must not contact the current context.
         may_use_cluster = self.config.getoption("evenkeel", default=False) or any(
-            map(self.option, ("kubeconfig", "context", "namespace"))
+            map(self.option, ("kubeconfig", "context", "namespace", "conformance"))
         )
         rendered = self.config.stash.get(ENVIRONMENT_KEY, None)
         return InputOptions(

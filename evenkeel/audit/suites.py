@@ -1,4 +1,4 @@
-"""The built-in suites: their paths, and how their files are imported."""
+"""The built-in suites: their paths, and how their files and those of their fixtures are imported."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ DISRUPTIVE_SUITES = ("recovery", "elasticity")
 
 
 def import_suite(file: Path) -> ModuleType:
-    """Import a suite file under a module name that cannot collide with the user's project, and return the module."""
-    name = ".".join(("evenkeel_suites", *file.relative_to(SUITES_DIR).with_suffix("").parts))
+    """Import a file of a content folder under a module name that cannot collide with the user's project."""
+    name = "evenkeel_" + ".".join(file.relative_to(content.ROOT).with_suffix("").parts)
     if name in sys.modules:
         return sys.modules[name]
     spec = importlib.util.spec_from_file_location(name, file)

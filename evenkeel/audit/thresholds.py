@@ -3,7 +3,6 @@
 To accept an object that does not meet a threshold, a user adds a waiver to the policy.
 """
 
-MIN_CONTROL_PLANES = 3
 MIN_API_SERVERS = 2
 MIN_ETCD_MEMBERS = 3
 MIN_ENDPOINTS = 2

@@ -15,7 +15,7 @@ import pytest
 from evenkeel.audit.advice import ADVICE, FindingClassifier
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control
 from evenkeel.audit.expect import Expect, Finding, NotApplicable, NotMeasuredError
-from evenkeel.audit.part import Narrowing
+from evenkeel.audit.part import ObjectSelection
 from evenkeel.audit.waivers import NO_WAIVERS, Waivers
 from evenkeel.base.confidentiality import free_text, redact
 from evenkeel.base.inputs.limits import LimitError
@@ -100,7 +100,7 @@ def compute_outcome(
     snapshot: Snapshot | None = None,
     waivers: Waivers = NO_WAIVERS,
     classifier: FindingClassifier | None = None,
-    narrowing: Narrowing | None = None,
+    narrowing: ObjectSelection | None = None,
 ) -> ControlOutcome:
     """Return the outcome of a control from its findings and from the `error` that ended its function, if any.
 

@@ -120,8 +120,9 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     from evenkeel.chaos.safety.preflight import RefusedError
 
     settings = settings_from_options(cluster, config)
+    installs_application = config.getoption("evenkeel_conformance") and not get_session(config).names_application
     try:
-        preparation.check_settings(settings)
+        (preparation.require_permission if installs_application else preparation.check_settings)(settings)
         traffic_preflight.check(settings)
     except RefusedError as error:
         raise pytest.UsageError(f"--allow-disruption {error}") from error

@@ -14,7 +14,7 @@ from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, prin
 app = typer.Typer(
     name="cluster",
     no_args_is_help=True,
-    help="Check a cluster, save a snapshot, print RBAC roles, stop all runs, or roll back a killed one.",
+    help="Check a cluster, save a snapshot, print RBAC roles or add-ons, stop all runs, or roll back a killed one.",
 )
 
 
@@ -265,3 +265,14 @@ def resume(
     if remaining:
         raise typer.Exit(EXIT_FAILED)
     typer.echo(f"{opened.name}: runs may start" + (f" in namespace {opened.confined_to}" if opened.confined_to else ""))
+
+
+@app.command()
+def addons() -> None:
+    """Print what the HA core needs and stock kind lacks: metrics-server, and a disruption budget for CoreDNS.
+
+    Apply it only to a test cluster, because this metrics-server does not verify the kubelets' certificates.
+    """
+    from evenkeel.kube.clusters.addons import manifest
+
+    print_result(manifest(names=("coredns", "metrics-server")))

@@ -40,6 +40,7 @@ def run(
     context: options.Context = "",
     namespace: options.Namespace = "",
     owners: options.Owners = None,
+    conformance: Annotated[bool, options.suite_option("conformance")] = False,
     complete: Annotated[bool, options.suite_option("complete")] = False,
     custom_suites: options.Suites = None,
     only_suites: Annotated[
@@ -77,16 +78,27 @@ def run(
 ) -> None:
     """Run the whole suite on a cluster: the audit and, if permitted, faults and load tests.
 
+    With --conformance, it runs only the HA core, and says whether the cluster conforms.
+
     The lab (--cluster lab, the default without a kubeconfig) is started if needed and stopped afterwards.
 
     With --cluster kind --environment NAME, it installs that environment into a new cluster, and tests it instead.
 
     Exit codes: 0 nothing failed, 1 something failed, 4 invalid input, 5 nothing to evaluate, not started, a fault
-    without a verdict, or a service that was not tested.
+    without a verdict, a service that was not tested, or an incomplete core.
     """
     cluster_args = options.to_arguments(
-        kubeconfig=kubeconfig, context=context, namespace=namespace, owner=owners, complete=complete
+        kubeconfig=kubeconfig,
+        context=context,
+        namespace=namespace,
+        owner=owners,
+        complete=complete,
+        conformance=conformance,
     )
+    if conformance and custom_suites:
+        exit_with_error("--conformance runs a fixed list of tests: leave out --suites")
+    if conformance and suite_values["app"] == options.REFERENCE_APP:
+        del suite_values["app"]  # the default, which means that the core installs its own
     if only_suites and not (reader.environment and custom_suites):
         exit_with_error("--only-suites needs --environment NAME, and the tests as --suites PATH")
     if reader.environment:
@@ -141,7 +153,9 @@ def _check_for_environment(cluster: str, cluster_args: Sequence[str], *, allowed
 
 def _run_suites(suite_args: Sequence[str], custom_suites: Sequence[Path] = (), *, show_all: bool = False) -> int:
     """Run pytest on the suites, print the summary, and return its exit code."""
-    disruptive_suites = suites.DISRUPTIVE_SUITES if "--allow-disruption" in suite_args else ()
+    # The core names the faults that it may not inject.
+    has_faults = "--allow-disruption" in suite_args or "--conformance" in suite_args
+    disruptive_suites = suites.DISRUPTIVE_SUITES if has_faults else ()
     session = run_session.run(suite_args, (*suites.READ_ONLY_SUITES, *disruptive_suites), custom_suites)
     progress, writer = session.progress, session.writer
     if writer is not None:

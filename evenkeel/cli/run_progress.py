@@ -10,12 +10,15 @@ import pytest
 
 from evenkeel.audit.control import LAYERS, get_control
 from evenkeel.audit.plugin import CONTROL_PROPERTY, READ_ONLY_LAYER_COUNT
+from evenkeel.base.result import ha_core
 from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.verdict import merge
 from evenkeel.base.wording import without_ci_commands
 from evenkeel.cli.suite_runner import SessionWatcher
 from evenkeel.report import wording
 from evenkeel.report.recorder import MEASUREMENT_PROPERTIES
+from evenkeel.report.stash import PREVIEW_KEY
+from evenkeel.report.terminal.conformance import wrap
 from evenkeel.report.terminal.console import cut
 
 _DISRUPTIVE_LAYERS = list(LAYERS.values())[READ_ONLY_LAYER_COUNT:]
@@ -33,6 +36,12 @@ class Progress(SessionWatcher):
         self._audited: Counter[str] = Counter()  # the verdicts of the read-only controls, until they are printed
         self._is_disrupting = False
         self._seconds = 0.0
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_collection_finish(self, session: pytest.Session) -> None:
+        for line in wrap(session.config.stash.get(PREVIEW_KEY, ()), shutil.get_terminal_size().columns):
+            self.has_printed = True
+            self._write(f"{line}\n")
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_protocol(self, item: pytest.Item) -> None:
@@ -68,7 +77,9 @@ class Progress(SessionWatcher):
         if control["layer"] not in _DISRUPTIVE_LAYERS:
             if control["verdict"] != Verdict.NOT_APPLICABLE:
                 self._audited[control["verdict"]] += 1
-        elif properties.keys() & MEASUREMENT_PROPERTIES.keys():
+        elif properties.keys() & MEASUREMENT_PROPERTIES.keys() or (
+            control["verdict"] in (Verdict.PASS, Verdict.FAIL) and control["id"] in ha_core.BY_ID
+        ):
             self._print(control["verdict"], f"{control['id']} {control['title']}", f" ({self._seconds:.0f} s)")
             if any(isinstance(value, dict) and value.get("repeated") for _, value in report.user_properties):
                 self._print("", wording.REPEATED)

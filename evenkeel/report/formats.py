@@ -13,7 +13,7 @@ from pathlib import Path
 from evenkeel.base.confidentiality import private_files
 from evenkeel.base.inputs import work_tree
 from evenkeel.base.result.model import Run
-from evenkeel.report import allure, html, junit, markdown, overwriting, timeline
+from evenkeel.report import allure, conformance, html, junit, markdown, overwriting, timeline
 from evenkeel.report.exchange import csv, openmetrics, openreports, sarif
 from evenkeel.report.overwriting import Output
 
@@ -61,3 +61,9 @@ EXPORT_FORMATS = {
     "openmetrics": _file(overwriting.OPENMETRICS, openmetrics.render),
     "csv": _file(overwriting.CSV, csv.render),
 }
+
+
+def of_run(run: Run) -> dict[str, Format]:
+    """Return the formats that are written for a run. The first has the page that its reader starts with."""
+    pages = Format(overwriting.CONFORMANCE, lambda run, _: conformance.render(run))
+    return {"conformance": pages, **FORMATS} if run.conformance else FORMATS

@@ -46,13 +46,17 @@ SARIF = _output("evenkeel.sarif", rb'"driver":\s*\{\s*"name":\s*"Evenkeel"')
 OPENREPORTS = _output("openreports.yaml", rb"\AapiVersion: openreports\.io/.*\n(.+\n){1,12}source: evenkeel\n")
 OPENMETRICS = _output("evenkeel.prom", rb"\A# HELP evenkeel_run_info ")
 CSV = _output("results.csv", rb"\Arun,started,cluster,kind,name,part,verdict,seconds,what")
+CONFORMANCE = (
+    _output("conformance.html", rb'<meta name="generator" content="Evenkeel conformance">'),
+    _output("conformance.json", rb'"schema":\s*"evenkeel\.conformance/'),
+)
 CHANGES_JSON = _output("changes.json", rb'"schema":\s*"evenkeel\.base/')
 CHANGES_MARKDOWN = _output("changes.md", rb"\A## (PASS|FAIL|UNKNOWN)(:|&#58;) .*\n\n+    ")
 MEASUREMENTS = Signature(rb'\A\{"')
 """Histories and samples. They count as Evenkeel's only if a run.json beside them names them."""
 
 _OF_EVERY_RUN = (RUN, HTML, JUNIT, SUMMARY, *ALLURE, TIMELINES)
-_ON_REQUEST = (SARIF, OPENREPORTS, OPENMETRICS, CSV, CHANGES_JSON, CHANGES_MARKDOWN)
+_ON_REQUEST = (SARIF, OPENREPORTS, OPENMETRICS, CSV, *CONFORMANCE, CHANGES_JSON, CHANGES_MARKDOWN)
 _OBSERVATION = (
     _output("observation.samples.jsonl", rb'\A\{"format":"evenkeel\.samples/|\A\Z'),
     _output("probe-pods.samples.jsonl", rb'\A\{"format":"evenkeel\.samples/|\A\Z'),

@@ -35,7 +35,7 @@ from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.result.verdict import decide, summarize
 from evenkeel.base.wording import relative_path
 from evenkeel.report import failed_tests, origin, runs
-from evenkeel.report.stash import COVERAGE_KEY, HEADER_KEY, MATRIX_KEY, ORIGIN_KEY
+from evenkeel.report.stash import CONFORMANCE_KEY, COVERAGE_KEY, HEADER_KEY, MATRIX_KEY, ORIGIN_KEY
 from evenkeel.report.writer import RunHeader, RunWriter
 
 CONTROL_PROPERTY = "evenkeel.control"
@@ -295,6 +295,8 @@ class Recorder:
         self.run.matrix = self.config.stash.get(MATRIX_KEY, None)
         self.run.coverage = self.config.stash.get(COVERAGE_KEY, None)
         self.writer.set_header(self.config.stash.get(HEADER_KEY, RunHeader()))
+        if assess := self.config.stash.get(CONFORMANCE_KEY, None):
+            self.run.conformance = assess(self.run)
         summarize(self.run)
 
     def _convert_result[T: msgspec.Struct](self, result: Any, kind: type[T]) -> T:

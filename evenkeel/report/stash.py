@@ -2,15 +2,21 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Sequence
+
 import pytest
 
+from evenkeel.base.result.conformance import Conformance
 from evenkeel.base.result.coverage import Coverage
 from evenkeel.base.result.matrix import Matrix
-from evenkeel.base.result.model import Origin
+from evenkeel.base.result.model import Origin, Run
 from evenkeel.report.writer import RunHeader
 
 HEADER_KEY = pytest.StashKey[RunHeader]()
 MATRIX_KEY = pytest.StashKey[Matrix]()
 COVERAGE_KEY = pytest.StashKey[Coverage]()
+CONFORMANCE_KEY = pytest.StashKey[Callable[[Run], Conformance]]()
+PREVIEW_KEY = pytest.StashKey[Sequence[str]]()
+"""Paragraphs on what the run will do, to be printed before its first test."""
 ORIGIN_KEY = pytest.StashKey[Origin]()
 """Set by a caller that already knows the provenance, because determining it reads the whole repository."""

@@ -112,10 +112,10 @@ class RunWriter:
         from evenkeel.report import formats  # imported late, because it takes about 0.2 s
 
         digest = runs.digest(self.directory / runs.RUN_FILE)
-        for name, write in formats.FORMATS.items():
+        for name, write in formats.of_run(self.run).items():
             try:
                 written = write(self.run, self.directory, digest)
-                self._page = self._page or written  # the first format is the HTML page
+                self._page = self._page or written
             except Exception as error:  # a broken format must not affect the others or the exit code
                 self.add_error(f"{name} could not be written: {type(error).__name__}: {error}")
 

@@ -27,34 +27,59 @@ from typing import TYPE_CHECKING
 pytest_plugins = ["evenkeel.testing.plugin"]
 
 __all__ = [
+    "Budgets",
     "Chaos",
     "Client",
+    "ClusterDNS",
+    "Container",
+    "ControlPlane",
     "DataStore",
+    "Etcd",
     "Expect",
     "FaultBlock",
     "Figure",
     "Figures",
     "InstantSample",
+    "InvalidValueError",
     "Journey",
     "LoadOutcome",
+    "Node",
     "NotApplicable",
     "Outcome",
+    "Pod",
     "PodSelector",
     "Probes",
+    "Profile",
     "RequestStats",
+    "Snapshot",
+    "TemporaryNamespace",
     "Workload",
     "Workloads",
     "Writes",
     "all_pods",
+    "check_disruption_budget",
+    "check_node_spread",
+    "check_ready_pods",
+    "checks_readiness",
     "consistently",
     "control",
     "eventually",
+    "failure_detection_s",
+    "has_controller_permissions",
+    "is_kept_on_one_node",
     "one_pod",
+    "replica_advice",
+    "responsible_control",
+    "rollout_bounds",
+    "second_replica_risk",
+    "serving_containers",
+    "shares_liveness_check",
 ]
 
 MODULES = {
     "Chaos": "evenkeel.testing.api",
     "FaultBlock": "evenkeel.testing.fault_block",
+    "TemporaryNamespace": "evenkeel.testing.namespace",
     "Client": "evenkeel.testing.clients",
     "Figures": "evenkeel.testing.clients",
     "Writes": "evenkeel.testing.clients",
@@ -76,6 +101,29 @@ MODULES = {
     "NotApplicable": "evenkeel.audit.expect",
     "Workloads": "evenkeel.kube.snapshot.views.workloads",
     "Workload": "evenkeel.kube.snapshot.views.workloads",
+    "Container": "evenkeel.kube.objects.pod",
+    "Pod": "evenkeel.kube.objects.pod",
+    "Node": "evenkeel.kube.objects.cluster",
+    "Snapshot": "evenkeel.kube.snapshot.snapshot",
+    "Profile": "evenkeel.base.profile",
+    "Budgets": "evenkeel.kube.snapshot.views.budgets",
+    "ControlPlane": "evenkeel.kube.snapshot.views.control_plane",
+    "Etcd": "evenkeel.audit.system.etcd",
+    "ClusterDNS": "evenkeel.kube.snapshot.views.cluster_dns",
+    "check_ready_pods": "evenkeel.audit.redundancy",
+    "check_node_spread": "evenkeel.audit.redundancy",
+    "check_disruption_budget": "evenkeel.audit.redundancy",
+    "serving_containers": "evenkeel.kube.snapshot.views.ports",
+    "shares_liveness_check": "evenkeel.audit.application.probes",
+    "checks_readiness": "evenkeel.audit.application.probes",
+    "failure_detection_s": "evenkeel.audit.application.probes",
+    "rollout_bounds": "evenkeel.kube.snapshot.views.rollout",
+    "InvalidValueError": "evenkeel.kube.quantities",
+    "is_kept_on_one_node": "evenkeel.model.scheduling.spread",
+    "has_controller_permissions": "evenkeel.model.software.controllers",
+    "responsible_control": "evenkeel.model.software.singletons",
+    "second_replica_risk": "evenkeel.model.software.singletons",
+    "replica_advice": "evenkeel.model.software.singletons",
 }
 """The module that defines each public name, in the order of the reference page.
 
@@ -83,16 +131,33 @@ The modules are imported on first use, because enabling the plugin must not impo
 """
 
 if TYPE_CHECKING:
+    from evenkeel.audit.application.probes import checks_readiness, failure_detection_s, shares_liveness_check
     from evenkeel.audit.control import control
     from evenkeel.audit.expect import Expect, NotApplicable
+    from evenkeel.audit.redundancy import check_disruption_budget, check_node_spread, check_ready_pods
+    from evenkeel.audit.system.etcd import Etcd
+    from evenkeel.base.profile import Profile
     from evenkeel.chaos.clients.data.store import DataStore
+    from evenkeel.kube.objects.cluster import Node
+    from evenkeel.kube.objects.pod import Container, Pod
+    from evenkeel.kube.quantities import InvalidValueError
+    from evenkeel.kube.snapshot.snapshot import Snapshot
+    from evenkeel.kube.snapshot.views.budgets import Budgets
+    from evenkeel.kube.snapshot.views.cluster_dns import ClusterDNS
+    from evenkeel.kube.snapshot.views.control_plane import ControlPlane
+    from evenkeel.kube.snapshot.views.ports import serving_containers
+    from evenkeel.kube.snapshot.views.rollout import rollout_bounds
     from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
+    from evenkeel.model.scheduling.spread import is_kept_on_one_node
+    from evenkeel.model.software.controllers import has_controller_permissions
+    from evenkeel.model.software.singletons import replica_advice, responsible_control, second_replica_risk
     from evenkeel.prometheus.client import InstantSample
     from evenkeel.testing.api import Chaos
     from evenkeel.testing.clients import Client, Figures, Journey, Writes
     from evenkeel.testing.fault_block import FaultBlock
     from evenkeel.testing.figure import Figure
     from evenkeel.testing.load_outcome import LoadOutcome
+    from evenkeel.testing.namespace import TemporaryNamespace
     from evenkeel.testing.outcome import Outcome, Probes, RequestStats
     from evenkeel.testing.pod_selector import PodSelector, all_pods, one_pod
     from evenkeel.testing.waiting import consistently, eventually

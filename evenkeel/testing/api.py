@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from pathlib import Path
@@ -70,6 +70,7 @@ lazy from evenkeel.chaos.faults.pods.process_signal import ProcessChoice, Proces
 lazy from evenkeel.chaos.load.scenario import PROBES_VARIANT
 lazy from evenkeel.testing import changes, controls, load_outcome
 lazy from evenkeel.testing.load_outcome import LoadOutcome
+lazy from evenkeel.testing.namespace import TemporaryNamespace, temporary
 
 _HEADLINES = {
     Verdict.FAIL: "did not survive",
@@ -138,6 +139,15 @@ class Chaos:
         __tracebackhide__ = True
         with self._connecting():
             return relay.connect(self._settings.open_cluster(), self._qualified(service))
+
+    def namespace(self) -> AbstractContextManager[TemporaryNamespace]:
+        """Create a namespace with a new name for a `with` statement, in which a fixture can install what it tests.
+
+        Evenkeel deletes it afterwards, also if pytest is killed. The test fails if it can't be created or deleted.
+        """
+        __tracebackhide__ = True
+        self._before_fault()
+        return self._with_check.expect("namespace", temporary(self._settings))
 
     def _connect_policy(self) -> None:
         __tracebackhide__ = True
@@ -355,7 +365,7 @@ class Chaos:
         return self._with_check.expect(f"client {client.name}", running(client, self._clients, self._faults))
 
     def probe(
-        self, service: str, request: str | None = None, *, in_flight: bool = False
+        self, service: str, request: str | None = None, *, in_flight: bool = False, avoid: Collection[str] = ()
     ) -> AbstractContextManager[Client]:
         """Send requests to a Service from a pod in the cluster during a `with` statement, and yield a `Client`.
 
@@ -374,10 +384,13 @@ class Chaos:
                 check.
             in_flight: Send a slow request often enough that about one is always running on a kept-alive connection. A
                 pod that stops without waiting for its requests then fails some.
+            avoid: The nodes on which the probe pod must not run, because a fault may hit them.
         """
         __tracebackhide__ = True
         self._before_fault()
-        return self._client(ProbeClient(self._settings, self._qualified(service), request, in_flight=in_flight))
+        return self._client(
+            ProbeClient(self._settings, self._qualified(service), request, in_flight=in_flight, avoid=avoid)
+        )
 
     def _qualified(self, service: str) -> str:
         if "/" in service:

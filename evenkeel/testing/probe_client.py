@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from math import nextafter
 
 import pytest
@@ -29,7 +30,16 @@ from evenkeel.testing.clients import Client
 class ProbeClient(Client):
     """The requests of a probe pod to the Service NAMESPACE/NAME."""
 
-    def __init__(self, settings: Settings, service: str, request: str | None, *, in_flight: bool = False) -> None:
+    def __init__(
+        self,
+        settings: Settings,
+        service: str,
+        request: str | None,
+        *,
+        in_flight: bool = False,
+        avoid: Collection[str] = (),
+    ) -> None:
+        self._avoided = set(avoid)
         self._in_flight = in_flight
         self._settings = settings
         self._service = service
@@ -81,7 +91,7 @@ class ProbeClient(Client):
         elif not (requests := service_requests.requests_for(context, profile, warm_up_s).probes):
             raise ProbeError(f"{self._service} has no TCP port, or the policy's `inside` leaves out its route")
         nodes = {pod.spec.node_name for workload in workloads for pod in pods_of(rest, workload)}
-        avoided = nodes if placements.candidates(context, nodes) else set()
+        avoided = self._avoided | nodes if placements.candidates(context, self._avoided | nodes) else self._avoided
         return probes.patient(context, service_requests.as_real_clients(requests), avoided)
 
     def _service_result(self) -> ServiceResult:

@@ -22,6 +22,8 @@ _INTRODUCTION = """# Python API
 Import these names from `evenkeel.testing`. All other modules are internal. `pytest_plugins = ["evenkeel.testing"]` adds
 the fixture `chaos`, which is a `Chaos`, and the marker `under_fault`. See [the guide](../how-to/pytest.md)."""
 _MAX_SIGNATURE_LENGTH = 100
+_PUBLIC_MEMBERS = {"Snapshot": ("list_objects", "list_in_namespace", "get_object", "require_cluster", "age_s")}
+"""The methods of those classes that are only partly public."""
 _SECTION = re.compile(r"^(Args|Raises):\n((?: {4}.*\n?)+)", re.MULTILINE)
 
 
@@ -42,7 +44,11 @@ def _definition(value: Any) -> Any:
 
 
 def _class(title: str, cls: type) -> Iterator[str]:
-    yield _prose(inspect.getdoc(cls) or "")
+    docstring, members = inspect.getdoc(cls) or "", _PUBLIC_MEMBERS.get(title)
+    yield _prose(docstring.partition("\n\n")[0] if members else docstring)
+    if cls is testing.Profile:
+        yield "Its attributes are [the keys of the policy](policy-keys.md)."
+        return
     body: list[ast.stmt] = []
     for base in cls.__mro__:
         if base is not cls and base.__name__ in testing.MODULES:
@@ -53,6 +59,8 @@ def _class(title: str, cls: type) -> Iterator[str]:
     attributes = []
     methods: list[str] = []
     for node, following in pairwise([*body, ast.Pass()]):
+        if members and getattr(node, "name", "") not in members:
+            continue
         # An attribute's docstring is the string in the statement that follows it.
         text = ast.literal_eval(following.value) if isinstance(following, ast.Expr) else ""
         if isinstance(node, ast.Assign):

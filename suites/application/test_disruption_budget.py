@@ -6,58 +6,13 @@ from collections.abc import Sequence
 
 import msgspec
 
-from evenkeel.audit import redundancy
-from evenkeel.audit.fixtures import Budgets, Expect, Profile, Snapshot, Workloads, control
+from evenkeel.audit.fixtures import Budgets, Expect, Profile, Snapshot, control
 from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.kube.snapshot.unread import POD_SOURCES
 from evenkeel.kube.snapshot.views.operators import possible_owner
 from evenkeel.kube.snapshot.views.workloads import Workload
-from evenkeel.model.scheduling.spread import is_kept_on_one_node
 from evenkeel.model.simulation.elections import find_election
-
-
-@control(
-    "APP-12",
-    "Workloads with several replicas have a disruption budget",
-    severity="medium",
-    needs_nodes=True,
-    advice=True,
-    reason="Without a budget, a drain or an upgrade may evict all replicas at once.",
-    remedy="Add a PodDisruptionBudget (policy/v1) that selects the pods, with maxUnavailable 1.",
-    source="Kubernetes: Disruptions",
-)
-def test_replicated_workloads_have_a_pdb(workloads: Workloads, expect: Expect) -> None:
-    """For every workload with at least two pods, a PodDisruptionBudget in its namespace must select the labels of its
-    pod template. An absent selector selects nothing, and an empty one selects the whole namespace. Pods that a required
-    pod affinity keeps on one node are skipped, because a budget would block the drain; APP-19 reports them.
-    """
-    for workload in workloads.replicated_nonzero():
-        if workload.effective_replicas >= 2 and not is_kept_on_one_node(workload):
-            redundancy.check_disruption_budget(workload, expect)
-
-
-@control(
-    "APP-13",
-    "Disruption budgets allow at least one eviction, so that nodes can be drained",
-    severity="high",
-    advice=True,
-    reason="A budget that allows no disruption blocks every drain, so nodes can't be repaired or upgraded.",
-    remedy="Use maxUnavailable 1, or keep minAvailable below the minimum replica count; then repair pods that aren't "
-    "Ready.",
-    source="Kubernetes: Specifying a Disruption Budget",
-)
-def test_pdb_allows_a_drain(budgets: Budgets, expect: Expect) -> None:
-    """With all pods healthy, the budget must allow at least one eviction. It is computed as the disruption controller
-    does, with percentages rounded up, against the sum of the minimum replicas of all selected workloads. On a cluster,
-    the controller must also have computed the status, and disruptionsAllowed must be at least 1 while all expected pods
-    are healthy. In manifests, a budget that selects no running workload (APP-15) is reported if it would block
-    evictions for any number of pods.
-    """
-    for budget in budgets.list_objects(PodDisruptionBudget):
-        eviction = budgets.check_eviction(budget)
-        if eviction is not None:
-            expect(budget, not eviction.problem, eviction.problem, path=eviction.path, value=eviction.value)
 
 
 @control(

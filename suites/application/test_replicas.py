@@ -1,46 +1,10 @@
-"""Replicas: every service needs at least two, and the replicas of a controller elect a leader."""
+"""Replicas: those of a controller elect a leader."""
 
 from __future__ import annotations
 
-from evenkeel.audit.fixtures import Expect, Profile, Snapshot, Workloads, control
+from evenkeel.audit.fixtures import Expect, Snapshot, Workloads, control
 from evenkeel.kube.objects.workload import Deployment, StatefulSet
-from evenkeel.model.software import controllers, singletons
-
-
-@control(
-    "APP-01",
-    "Every service runs at least two replicas",
-    severity="high",
-    advice=True,
-    reason="With one replica, the loss of its pod or its node is an outage until another one is scheduled and Ready.",
-    remedy="First do what the finding asks for, if anything. Then raise spec.replicas, or where an autoscaler decides, "
-    "its minReplicas (KEDA: minReplicaCount).",
-)
-def test_two_replicas(workloads: Workloads, profile: Profile, expect: Expect) -> None:
-    """The minimum replica count of every Deployment, StatefulSet and ReplicaSet must be at least the policy's
-    `min_replicas`. If an autoscaler (HPA, KEDA) targets the workload, its minimum counts instead of spec.replicas,
-    which it overwrites. Workloads that are scaled to zero or scaled by Knative are skipped. So are databases, caches,
-    queues and registries, whose own controls (LCM-16 to LCM-18, ACC-11) know what a second member needs. If a second
-    replica would do harm, the finding says what to do first. That applies to a controller without leader election, a
-    claim that only one node can mount, and other software that does not share its data.
-    """
-    for workload in workloads.replicated_nonzero():
-        if workload.replicas_doubt:  # the reason why its replica count is not known
-            expect.uncertain(workload, workload.replicas_doubt)
-            continue
-        count = workload.effective_replicas
-        enough = count >= profile.min_replicas
-        if not enough and (other_control := singletons.responsible_control(workload)):
-            expect.note(f"{workload.reference}: its replica count is checked by {other_control} instead")
-            continue
-        risk = None if enough else singletons.second_replica_risk(workload)
-        # If nothing shows that a single pod can run twice, the message adds the condition under which it can.
-        needs_caveat = count == 1 and not enough and not singletons.scaling_evidence(workload)
-        wanted = f"wanted {profile.min_replicas}" + (f" {singletons.PRECONDITION}" if needs_caveat else "")
-        detail = f": {risk}" if risk else f", {wanted}"
-        message = f"has {count} replica(s){detail}"
-        path, value = workload.replicas_evidence
-        expect(workload, enough, message, path=path, value=value)
+from evenkeel.model.software import controllers
 
 
 @control(

@@ -12,54 +12,6 @@ from evenkeel.kube.snapshot.views.rollout import find_budget_violation, rollout_
 from evenkeel.kube.snapshot.views.routes import routed_ports
 from evenkeel.kube.snapshot.views.shutdown import hook_problem, shutdown_config, sigterm_delay_s
 from evenkeel.kube.snapshot.views.workloads import Workload
-from evenkeel.model.software import singletons
-
-
-@control(
-    "APP-09",
-    "A rolling update keeps at least one pod serving, and can finish",
-    severity="high",
-    advice=True,
-    reason="With Recreate, or a maxUnavailable as large as the workload, all old pods are stopped before a new one is "
-    "Ready.",
-    remedy="If two versions may run at once, use RollingUpdate with maxUnavailable smaller than the replicas "
-    "(maxUnavailable 0 with maxSurge 1 always keeps all replicas).",
-)
-def test_rolling_update_keeps_a_pod_serving(workloads: Workloads, expect: Expect) -> None:
-    """Every running Deployment and StatefulSet must use the RollingUpdate strategy. Its maxUnavailable (a percentage is
-    rounded down against the minimum replica count) must leave at least one pod, and must not be zero together with
-    maxSurge. The defaults are 25 % of both for a Deployment, and 1 pod for a StatefulSet. A StatefulSet with OnDelete
-    (unless an operator owns it) or with a partition that excludes every pod is a finding too, because its pods are
-    never updated or rolled back. A strategy that can never update a pod is never only advice. OnDelete is the
-    exception, because some systems must be updated in their own order. A StatefulSet of one pod can't be updated
-    without an outage, nor can a Deployment of one pod that a second pod would harm. APP-01 reports those workloads
-    instead.
-    """
-    for workload in workloads.replicated_nonzero():
-        try:
-            rollout = rollout_bounds(workload)
-        except InvalidValueError as error:
-            expect(workload, False, str(error), broken=True)
-            continue
-        if rollout is not None:
-            # For some single-pod workloads, the old pod must be gone before the new one starts.
-            must_recreate = (
-                rollout.replicas == rollout.unavailable == 1
-                and rollout.problem
-                and singletons.second_replica_risk(workload)
-            )
-            acceptable = must_recreate or not rollout.problem
-            is_manual = rollout.value == "OnDelete"
-            can_never_update = not is_manual and rollout.unavailable == rollout.surge == 0
-            expect(
-                workload,
-                acceptable,
-                rollout.problem,
-                path=rollout.path,
-                value=rollout.value,
-                broken=can_never_update,
-                minor=is_manual,
-            )
 
 
 @control(

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from evenkeel.audit import redundancy
 from evenkeel.audit.fixtures import Expect, Nodes, Profile, Snapshot, Workload, Workloads, control
 from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.kube.snapshot.admission_policies import Addition, policy_that_may_add
@@ -11,25 +10,6 @@ from evenkeel.kube.snapshot.views.ports import uses_host_port
 from evenkeel.kube.snapshot.views.rollout import rollout_bounds
 from evenkeel.model.scheduling.placement import Placement, placement
 from evenkeel.model.scheduling.spread import SpreadRule, is_kept_on_one_node, spread_rules
-
-
-@control(
-    "APP-17",
-    "The Ready replicas of every service are on at least two nodes",
-    severity="high",
-    needs_nodes=True,
-    advice=True,
-    live=True,
-    reason="All replicas on one node are lost when that node fails.",
-    remedy="Add topologySpreadConstraints (or podAntiAffinity) on kubernetes.io/hostname, then restart the rollout.",
-)
-def test_ready_replicas_are_on_two_nodes(workloads: Workloads, expect: Expect) -> None:
-    """For every workload with two or more desired replicas, its Ready pods (found through their owner references) must
-    run on at least two nodes. APP-02 reports workloads without any Ready pod.
-    """
-    for workload in workloads.replicated_nonzero():
-        if workload.replicas >= 2 and workload.ready_pods:
-            redundancy.check_node_spread(workload, workload.ready_pods, expect)
 
 
 @control(

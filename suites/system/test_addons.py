@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from evenkeel.audit import redundancy, thresholds
-from evenkeel.audit.fixtures import ClusterDNS, Expect, Nodes, Profile, Services, Workloads, control
+from evenkeel.audit import thresholds
+from evenkeel.audit.fixtures import Expect, Nodes, Services, Workloads, control
 from evenkeel.kube.objects.extension import APIService
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import DaemonSet
-from evenkeel.kube.snapshot.views.indexes import budget_selects
 
 CRITICAL_PRIORITY_CLASSES = ("system-node-critical", "system-cluster-critical")
 SYSTEM_NAMESPACES = ("kube-system", "calico-system", "tigera-operator", "kube-flannel", "cilium", "kube-router")
@@ -22,30 +21,6 @@ NETWORK_AGENTS = (
     "antrea-agent",
 )
 METRICS_GROUP = "metrics.k8s.io"
-
-
-@control(
-    "SYS-25",
-    "Cluster DNS has two Ready replicas on different nodes, and a disruption budget",
-    severity="high",
-    needs_nodes=True,
-    live=True,
-    reason="Without DNS services can't find each other, even when all of them are running.",
-    remedy="Scale coredns to 2 or more, spread it over nodes (topologySpreadConstraints), add a PodDisruptionBudget.",
-)
-def test_dns_is_redundant(dns: ClusterDNS, profile: Profile, expect: Expect) -> None:
-    """The Service in kube-system that is labelled k8s-app=kube-dns (or named kube-dns) must have at least the policy's
-    `min_replicas` Ready pods on at least two nodes, and a PodDisruptionBudget must select them. The result is unknown
-    without such a Service.
-    """
-    service = dns.service
-    pods = dns.pods
-    redundancy.check_ready_pods(service, [pod for pod in pods if pod.ready], profile, expect)
-    if pods:
-        pod = pods[0]
-        budgets = [budget for budget in dns.budgets if budget_selects(budget, pod.labels)]
-        message = "no PodDisruptionBudget selects its pods"
-        expect(service, budgets, message, path="pods.metadata.labels", value=pod.labels)
 
 
 @control(

@@ -1,56 +1,13 @@
-"""The control plane: enough nodes, each with every component, and components that are restarted."""
+"""The control plane: several API servers, and components that are restarted."""
 
 from __future__ import annotations
 
 from evenkeel.audit import thresholds
 from evenkeel.audit.fixtures import ControlPlane, Expect, Services, control
-from evenkeel.kube.snapshot.views.control_plane import API_SERVER, COMPONENTS, CONTROLLER_MANAGER, ETCD, SCHEDULER
+from evenkeel.kube.snapshot.views.control_plane import COMPONENTS
 
 CRITICAL_PRIORITY_CLASSES = ("system-node-critical", "system-cluster-critical")
 SYSTEM_CRITICAL_PRIORITY = 2_000_000_000  # the priority of system-cluster-critical; system-node-critical has 1000 more
-
-
-@control(
-    "SYS-01",
-    "At least three control-plane nodes are Ready",
-    severity="high",
-    needs_nodes=True,
-    live=True,
-    reason="etcd needs a majority of its members: three members survive the loss of one, two or one survive none.",
-    remedy="Add control-plane nodes until there are three, on machines that don't fail together; repair those that "
-    "are NotReady.",
-)
-def test_three_control_plane_nodes_are_ready(control_plane: ControlPlane, expect: Expect) -> None:
-    """At least three nodes with the label node-role.kubernetes.io/control-plane (or master) must be Ready. The control
-    is not applicable to a managed control plane, and unknown if no node has the label.
-    """
-    nodes = control_plane.nodes
-    path = "nodes[control-plane].status.conditions[Ready]"
-    ready = [node.name for node in nodes if node.ready]
-    not_ready = [node.name for node in nodes if not node.ready]
-    unit = "Ready control-plane node(s)" + (f" (not Ready: {', '.join(not_ready)})" if not_ready else "")
-    expect.at_least("cluster", len(ready), thresholds.MIN_CONTROL_PLANES, unit, path=path, value=ready)
-
-
-@control(
-    "SYS-02",
-    "Every control-plane node runs API server, controller-manager, scheduler and, where it is stacked, etcd",
-    severity="high",
-    live=True,
-    reason="A control-plane node that lacks a component can't take over when the others fail.",
-    remedy="Find out why the component's static pod on this node is not Ready, or join the node again with kubeadm.",
-)
-def test_control_plane_nodes_run_every_component(control_plane: ControlPlane, expect: Expect) -> None:
-    """Each control-plane node must have a Ready pod of each component in kube-system. An etcd pod is expected on each
-    node if one runs on any of them, or if an API server uses an etcd at its own node's address. The result is unknown
-    if no component runs as a pod, as in k3s.
-    """
-    required = [API_SERVER, CONTROLLER_MANAGER, SCHEDULER, *([ETCD] if control_plane.has_stacked_etcd else [])]
-    for node in control_plane.nodes:
-        for component in required:
-            pods = [pod for pod in control_plane.pods(component) if pod.spec.node_name == node.name]
-            message = f"{component} {'is not Ready' if pods else 'does not run'} on this node"
-            expect(node, any(pod.ready for pod in pods), message, path="pods", value=component)
 
 
 @control(

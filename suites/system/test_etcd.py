@@ -1,4 +1,4 @@
-"""etcd: it holds all state of the cluster, so the cluster depends on its quorum."""
+"""etcd's database and disks: it holds all state of the cluster."""
 
 from __future__ import annotations
 
@@ -9,89 +9,8 @@ from evenkeel.audit import thresholds
 from evenkeel.audit.fixtures import Etcd, Expect, Nodes, Profile, control
 from evenkeel.kube.snapshot.views.control_plane import host_of
 
-ALARM_NAMES: dict[int | str, str] = {1: "NOSPACE", 2: "CORRUPT"}
 DEFAULT_QUOTA_BYTES = 2 * 2**30
 MIN_FRAGMENTATION_CHECK_BYTES = 100 * 2**20
-
-
-@control(
-    "SYS-09",
-    "etcd has an odd number, at least three, of started voting members",
-    severity="high",
-    needs_nodes=True,
-    live=True,
-    reason="etcd needs a majority: three members survive the loss of one, and so do four. A learner doesn't vote.",
-    remedy="Run three or five members; promote a learner or remove it; start a member that never joined, or remove it.",
-)
-def test_odd_number_of_voting_members(etcd: Etcd, expect: Expect) -> None:
-    """Every member in `etcdctl member list` must have started (it has a name) and must not be a learner. The number of
-    voting members must be odd and at least three. The result is unknown if etcd can't be queried.
-    """
-    for member in etcd.members:
-        expect(member, member.name, "was added but never started", path="name", value=member.name)
-        message = "is a learner: it has no vote and does not count towards the quorum"
-        expect(member, not member.learner, message, path="isLearner", value=True)
-    voting = [member.name for member in etcd.members if member.is_voter]
-    expect.at_least("etcd", len(voting), thresholds.MIN_ETCD_MEMBERS, "voting member(s)", path="members", value=voting)
-    message = f"{len(voting)} voting members: an even number survives no more failures than one member fewer"
-    expect("etcd", len(voting) % 2 == 1, message, path="members", value=voting)
-
-
-@control(
-    "SYS-10",
-    "All etcd members respond, agree on one leader and term, and keep up with the log",
-    severity="high",
-    live=True,
-    reason="A member that is down or lags behind can't replace another: the next failure may cost the quorum.",
-    remedy="Check the member named: is it running, is its disk slow, can it reach port 2380 of the others?",
-)
-def test_members_agree_on_leader_and_term(etcd: Etcd, profile: Profile, expect: Expect) -> None:
-    """In `etcdctl endpoint status --cluster`, every started member must respond. All must report the same raft term and
-    the same leader, which must be a member. None may be more than the policy's `etcd.max_applied_lag` entries behind
-    the longest log.
-    """
-    statuses = [status for _, status in etcd.responding_members]
-    highest_index = max((status.raft_index for status in statuses), default=0)
-    max_lag = profile.etcd.max_applied_lag
-    for member in etcd.members:
-        status = etcd.statuses.get(member.id)
-        if status is not None and member.name:
-            expect(member, status.leader, "reports no leader", path="status.leader", value=status.leader)
-            lag = highest_index - status.raft_applied_index
-            message = f"is {lag} Raft log entries behind, the limit is {max_lag}"
-            expect(member, lag <= max_lag, message, path="status.raftAppliedIndex", value=lag)
-        elif member.name:  # SYS-09 reports members without a name
-            expect(member, False, "does not respond", path="status")
-    leaders = sorted({etcd.name(status.leader) for status in statuses if status.leader})
-    message = f"members report {len(leaders)} leaders instead of one: {', '.join(leaders) or 'none'}"
-    expect("etcd", len(leaders) == 1, message, path="status.leader", value=leaders)
-    terms = sorted({status.raft_term for status in statuses})
-    expect("etcd", len(terms) == 1, f"members disagree on the Raft term: {terms}", path="status.raftTerm", value=terms)
-
-
-@control(
-    "SYS-11",
-    "etcd raises no alarm",
-    severity="high",
-    live=True,
-    reason="With NOSPACE etcd refuses every write to the cluster; CORRUPT means that members hold different data.",
-    remedy="NOSPACE: compact, defragment, raise --quota-backend-bytes, then `etcdctl alarm disarm`. CORRUPT: replace "
-    "the member named.",
-    source="etcd: Maintenance, Space quota",
-)
-def test_no_alarm(etcd: Etcd, expect: Expect) -> None:
-    """`etcdctl alarm list` is empty, and no member's status reports an error."""
-    for alarm in etcd.alarms:
-        alarm_name = ALARM_NAMES.get(alarm.alarm, alarm.alarm)
-        expect(
-            f"etcd {etcd.name(alarm.member_id)}",
-            False,
-            f"has the active alarm {alarm_name}",
-            path="alarms",
-            value=alarm_name,
-        )
-    for member, status in etcd.responding_members:
-        expect(member, not status.errors, "; ".join(status.errors or ()), path="status.errors", value=status.errors)
 
 
 @control(

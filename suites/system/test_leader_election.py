@@ -11,50 +11,12 @@ from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.views.control_plane import (
     CONTROLLER_MANAGER,
     LEADER_ELECTED_COMPONENTS,
-    LOOPBACK_HOSTS,
     NAMESPACE,
     SCHEDULER,
-    flags,
-    host_of,
 )
 from evenkeel.kube.snapshot.views.leases import election_leases, holder_hostname
 
 DAY_S = 86_400.0
-
-
-@control(
-    "SYS-05",
-    "Control-plane components use leader election, and no remote control-plane node's API server",
-    severity="high",
-    live=True,
-    reason="Without leader election two controller-managers act at once. Bound to one remote API server, they fail "
-    "with it.",
-    remedy="Remove --leader-elect=false (the default is true); let --master, or the kubeconfig, name the local API "
-    "server or the load balancer's address.",
-)
-def test_leader_election_is_on(control_plane: ControlPlane, expect: Expect) -> None:
-    """On every pod of kube-controller-manager, kube-scheduler and cloud-controller-manager, --leader-elect must be
-    absent or true, and --master, if set, must not name another control-plane node. The API does not expose a static
-    pod's kubeconfig, and the report notes that. Settings in a --config file can't be seen either. With such a file and
-    without the flag, only the Lease shows whether there is an election (SYS-06).
-    """
-    nodes = control_plane.nodes
-    for component in LEADER_ELECTED_COMPONENTS:
-        for pod in control_plane.pods(component):
-            pod_flags = flags(pod)
-            leader_elect = pod_flags.get("leader-elect", "true")
-            message = "runs without leader election: two replicas would act at once"
-            expect(pod, leader_elect.lower() in ("true", "1", "t"), message, path="--leader-elect", value=leader_elect)
-            if api_server_url := pod_flags.get("master"):
-                host = host_of(api_server_url) or api_server_url
-                others = [node for node in nodes if node.name != pod.spec.node_name]
-                remote = host not in LOOPBACK_HOSTS and any(host in (*node.addresses, node.name) for node in others)
-                message = "uses the API server of another control-plane node"
-                expect(pod, not remote, message, path="--master", value=host)
-            elif "kubeconfig" in pod_flags:
-                expect.note(
-                    "not checked: which API server these components use, since their kubeconfigs are files on the nodes"
-                )
 
 
 @control(

@@ -550,6 +550,9 @@ class Profile(Section, frozen=True):
 
     For a degraded link or endpoint, `failed-percent` (default: 2) and `p99` (default: 1 s) limit errors and latency.
     """
+    conformance: Mapping[str, Mapping[str, NonNegativeFloat]] = {}
+    """Stricter limits for the HA core, by test and figure: {REC-104: {outage_s: 10}}. With a looser one, the result is
+    not the core's."""
     stock_timings: bool = True
     """Whether recovery steps without an entry in `budgets` may take as long as Kubernetes' default settings need.
 

@@ -24,6 +24,7 @@ from evenkeel.base.result.base_types import EnvironmentName, ReportOnly
 from evenkeel.base.result.base_types import Seconds as Seconds
 from evenkeel.base.result.base_types import Timestamp as Timestamp
 from evenkeel.base.result.base_types import Verdict as Verdict
+from evenkeel.base.result.conformance import Conformance
 from evenkeel.base.result.coverage import Coverage
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
 from evenkeel.base.result.loads import Load as Load
@@ -592,6 +593,7 @@ class Run(Struct, kw_only=True):
     coverage: Annotated[
         Coverage | None, Meta(description="how much of the input was evaluated; null: a cluster or a snapshot")
     ] = None
+    conformance: Annotated[Conformance | None, Meta(description="the result of `--conformance`")] = None
     diff_from_earlier: Annotated[RunDiff | None, Meta(description="what changed since an earlier run")] = field(
         default=None, name="earlier"
     )

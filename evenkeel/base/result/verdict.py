@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from evenkeel.base.result.conformance import Result
 from evenkeel.base.result.matrix import MATRIX_CONTROL
 from evenkeel.base.result.model import EnvironmentResult, Run, State, Summary, Verdict, VerdictCounts
 from evenkeel.base.result.reasons import ReasonCode
@@ -106,7 +107,7 @@ def _verdict(run: Run) -> Verdict:
     if run.plan is not None:
         verdicts |= {tested.verdict for tested in run.plan.tested}
     covered = (run.coverage is None or run.coverage.complete) and (run.plan is None or run.plan.complete)
-    if run.state is not State.FINISHED or run.problems or not covered or missing(_services(run)):
+    if run.state is not State.FINISHED or run.problems or not covered or missing(_services(run)) or _is_incomplete(run):
         verdicts.add(Verdict.UNKNOWN)
     if verdicts & {Verdict.PASS, Verdict.ADVICE}:  # neither advice nor a waiver keeps such a run from passing
         verdicts = verdicts - {Verdict.WAIVED, Verdict.ADVICE} | {Verdict.PASS}
@@ -118,11 +119,17 @@ def _exit_code(run: Run, verdicts: Iterable[Verdict]) -> int:
     return exit_code_for(
         verdicts,
         if_unknown=EXIT_FAILED if run.strict and _has_unknowns(run) else 0,
-        evaluated=not (is_unrendered or _evaluated_nothing(run) or _has_inconclusive_faults(run)),
+        evaluated=not (
+            is_unrendered or _evaluated_nothing(run) or _has_inconclusive_faults(run) or _is_incomplete(run)
+        ),
         interrupted=run.state is State.INTERRUPTED,
         # In a run of `prove`, which has a plan, problems are warnings about the cluster and not bad input.
         bad_input=bool(run.problems) and run.plan is None,
     )
+
+
+def _is_incomplete(run: Run) -> bool:
+    return run.conformance is not None and run.conformance.result is not Result.CONFORMANT
 
 
 def _services(run: Run) -> list[ServiceResult]:

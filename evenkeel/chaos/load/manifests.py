@@ -8,7 +8,7 @@ from typing import Any
 import yaml
 
 from evenkeel.base.installation import content
-from evenkeel.kube.clusters.versions import ENVOY_IMAGE, HAPROXY_IMAGE, IMAGES, locust_image
+from evenkeel.kube.clusters.versions import ENVOY_IMAGE, HAPROXY_IMAGE, IMAGES, PROMETHEUS_IMAGE, locust_image
 
 APPLICATIONS_DIRECTORY = content.folder("fixtures") / "applications"
 NODE_PORTS = (30081, 30082)  # of the Services that a load test creates
@@ -18,6 +18,7 @@ TEMPLATE_VARIABLES = {
     "consumer": IMAGES["resource-consumer"],
     "envoy": ENVOY_IMAGE,
     "haproxy": HAPROXY_IMAGE,
+    "prometheus": PROMETHEUS_IMAGE,
     "python": locust_image(),
 }
 

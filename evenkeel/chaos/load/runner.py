@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import secrets
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
 
@@ -13,7 +13,6 @@ from evenkeel.base import progress
 from evenkeel.base.result.loads import Load as Result
 from evenkeel.base.result.model import Experiment
 from evenkeel.base.timing import clock
-from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
 from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
@@ -39,17 +38,14 @@ from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, PROBES_VARIANT, USER_VARIANTS, LoadScenario
 from evenkeel.chaos.load.traffic import Rates, TrafficError
 from evenkeel.chaos.result import UNKNOWN, timestamp
+from evenkeel.chaos.safety import temporary_namespace
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.preflight import Permission
-from evenkeel.chaos.safety.rollback import RollbackError, rollback, rollback_action
+from evenkeel.chaos.safety.rollback import RollbackError
 from evenkeel.chaos.safety.state import state_directory
-from evenkeel.kube import managed_namespace
-from evenkeel.kube.clusters.cluster import Cluster, ClusterError
-from evenkeel.kube.objects.base import Object
-from evenkeel.kube.rest import Rest, RestError, quote_name, resource_path
+from evenkeel.kube.clusters.cluster import ClusterError
 
-NAMESPACE_PREFIX = "evenkeel-load-"
 OBSERVE_PERMISSIONS = (
     Permission("get", "deployments", "apps"),
     Permission("list", "horizontalpodautoscalers", "autoscaling"),
@@ -193,43 +189,13 @@ def _run_beside_own_traffic(
 
 
 def _create_context(run: ExperimentRun, settings: Settings, variant: str) -> LoadContext:
-    namespace = f"{NAMESPACE_PREFIX}{secrets.token_hex(3)}"
+    namespace = temporary_namespace.new_name(temporary_namespace.LOAD_PREFIX)
     base_directory = Path(settings.run_directory) if settings.run_directory else state_directory()
     directory = base_directory.absolute() / "loads" / namespace
     safety = run.active_session
     guarded = run.context.with_guard(safety.guard.check, run.monitor.change)
     context = LoadContext(guarded.cluster, guarded.rest, settings, run.profile, safety, namespace, variant, directory)
     if variant not in USER_VARIANTS:
-        context.record_rollback(
-            rollback(remove_namespace, f"remove namespace {namespace}", context.cluster, {"namespace": namespace})
-        )
-        labels = {"app.kubernetes.io/managed-by": "evenkeel", managed_namespace.CREATED_BY_RUN_LABEL: "true"}
-        context.rest.post("/api/v1/namespaces", {"metadata": {"name": namespace, "labels": labels}})
+        context.record_rollback(temporary_namespace.removal(context.cluster, namespace))
+        temporary_namespace.create(context.rest, namespace)
     return context
-
-
-@rollback_action("delete-load-namespace")
-def remove_namespace(cluster: Cluster | None, namespace: str) -> None:
-    """Delete a load test's namespace with everything in it, and wait until it is gone.
-
-    Raises:
-        RollbackError: No load test created the namespace, or it still exists after 60 s.
-        RestError: An API request failed.
-    """
-    assert cluster is not None
-    if not namespace.startswith(NAMESPACE_PREFIX):
-        raise RollbackError(f"namespace {namespace!r} was not created by a load test, so it is not deleted")
-    rest = Rest.for_cluster(cluster)
-    path = f"/api/v1/namespaces/{quote_name(namespace)}"
-    delete_options = {"gracePeriodSeconds": 0, "propagationPolicy": "Background"}
-    for kind in ("autoscaling/v2/horizontalpodautoscalers", "apps/v1/deployments", "pods"):
-        rest.delete(resource_path(kind, namespace), body=delete_options)
-    rest.delete(path)
-    for _ in attempts(within_s=60, every_s=0.25):
-        with suppress(RestError):
-            if rest.find(path, Object) is None:
-                return
-    raise RollbackError(
-        f"namespace {namespace} still exists 60 s after its deletion: "
-        f"see its conditions with `kubectl describe namespace {namespace}`"
-    )

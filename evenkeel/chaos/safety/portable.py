@@ -19,7 +19,7 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta
 
-from evenkeel.chaos.safety import records
+from evenkeel.chaos.safety import records, temporary_namespace
 from evenkeel.chaos.safety.journal import Entry
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.chaos.safety.records import Name, Step
@@ -146,8 +146,8 @@ class _Webhook(_Arguments):
     webhook: Annotated[str, Meta(pattern=r"\Aevenkeel-webhook-[0-9a-f]+\Z")]
 
 
-class _LoadNamespace(_Arguments):
-    namespace: Annotated[str, Meta(pattern=r"\Aevenkeel-load-[0-9a-f]+\Z")]
+class _TemporaryNamespace(_Arguments):
+    namespace: Annotated[str, Meta(pattern=temporary_namespace.NAME_PATTERN)]
 
 
 class _MetricsServer(_Arguments):
@@ -171,7 +171,7 @@ ARGUMENTS: Mapping[str, type[_Arguments]] = {
     "delete-helper-pod": _HelperPod,
     "delete-test-service": _Arguments,
     "delete-webhook": _Webhook,
-    "delete-load-namespace": _LoadNamespace,
+    "delete-load-namespace": _TemporaryNamespace,
     "delete-stand-in-metrics-api": _Arguments,
     "restore-metrics-api": _MetricsServer,
 }

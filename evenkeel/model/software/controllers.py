@@ -101,3 +101,8 @@ def serves_webhooks(workload: Workload) -> bool:
 
 def _lease_holders(snapshot: Snapshot) -> list[str]:
     return [lease.spec.holder_identity or "" for lease in election_leases(snapshot)]
+
+
+def has_controller_permissions(workload: Workload) -> bool:
+    """Return whether the workload's service account may watch objects, and modify others than Leases and Events."""
+    return permissions(workload).is_controller

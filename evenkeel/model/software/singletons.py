@@ -87,6 +87,15 @@ def _visible_risk(workload: Workload) -> Risk | None:
     )
 
 
+def replica_advice(workload: Workload, wanted: int) -> str:
+    """Return the end of a sentence about too few replicas: what to do before adding one, or how many are `wanted`."""
+    if risk := second_replica_risk(workload):
+        return f": {risk}"
+    # If nothing shows that a single pod can run twice, the advice has the condition under which it can.
+    needs_caveat = workload.effective_replicas == 1 and not scaling_evidence(workload)
+    return f", wanted {wanted}" + (f" {PRECONDITION}" if needs_caveat else "")
+
+
 def scaling_evidence(workload: Workload) -> str:
     """Return a clause that says why the workload may run as two pods, or "" if its objects do not show that it may.
 

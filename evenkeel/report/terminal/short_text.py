@@ -29,7 +29,7 @@ from evenkeel.report import (
 )
 from evenkeel.report.environments import rows_of
 from evenkeel.report.fixes import fixable_rows, fixes_title, merge_fixes, rank_fixes
-from evenkeel.report.terminal import measurements, text
+from evenkeel.report.terminal import conformance, measurements, text
 from evenkeel.report.terminal.console import STYLES, BufferedConsole, cut, print_list
 
 MAX_LINES = 42
@@ -69,6 +69,8 @@ def render(
     `brief` omits the controls and faults. `advice` adds all advisory findings beyond that limit, and `all_untested` all
     that was not tested. `all_command` is how the user gets the long form.
     """
+    if len(runs) == 1 and (report := runs[0].conformance):
+        return conformance.render(report, width=width, color=color)
 
     def lines(section: _Section, count: int) -> list[str]:
         console = BufferedConsole(width, color=color)

@@ -20,6 +20,7 @@ from evenkeel.chaos.load import runner
 from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import explain
 from evenkeel.chaos.safety import run_namespace
+from evenkeel.chaos.safety.temporary_namespace import LOAD_PREFIX
 from tests.chaos.checks.test_starvation import share_machine
 from tests.chaos.clients.prober.local_server import LocalServer
 from tests.chaos.load.simulated import SimulatedCluster
@@ -140,7 +141,7 @@ def test_a_signal_removes_the_namespace_and_ends_the_run(
     monkeypatch.setattr(LoadContext, "scale", lambda *_: signal.raise_signal(signal.SIGTERM))
     with pytest.raises(KeyboardInterrupt):
         runner.run("manual-scaling", settings)
-    assert [path for path in simulated.objects if runner.NAMESPACE_PREFIX in path] == []
+    assert [path for path in simulated.objects if LOAD_PREFIX in path] == []
     assert locust_processes() == []
 
 

@@ -58,6 +58,10 @@ def _requires_all_pods(budget: PodDisruptionBudget) -> bool:
 class Budgets(View):
     """A view of the PodDisruptionBudgets of a snapshot."""
 
+    def all(self) -> Sequence[PodDisruptionBudget]:
+        """Return the budgets in the policy's scope."""
+        return self.list_objects(PodDisruptionBudget)
+
     def replicas(self, budget: PodDisruptionBudget) -> int:
         """Return the sum of the minimum replicas of all workloads that the budget selects."""
         return self.snapshot.derive(selected_replicas, budget)

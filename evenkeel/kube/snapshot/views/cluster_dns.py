@@ -66,8 +66,9 @@ class ClusterDNS(View):
 
     @property
     def budgets(self) -> Sequence[PodDisruptionBudget]:
-        """All PodDisruptionBudgets in kube-system."""
-        return self.snapshot.list_in_namespace(PodDisruptionBudget, NAMESPACE)
+        """The PodDisruptionBudgets that select the first of the `pods`."""
+        budgets = self.snapshot.list_in_namespace(PodDisruptionBudget, NAMESPACE)
+        return [budget for pod in self.pods[:1] for budget in budgets if indexes.budget_selects(budget, pod.labels)]
 
     @property
     def lookup_results(self) -> LookupResults:

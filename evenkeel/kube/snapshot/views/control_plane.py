@@ -128,6 +128,18 @@ class ControlPlane(View):
             )
         return by_component.get(component, ())
 
+    def flags(self, pod: Pod) -> dict[str, str]:
+        """Return the command-line flags of a component's pod, by their names without dashes."""
+        return flags(pod)
+
+    def remote_api_server(self, pod: Pod) -> str:
+        """Return the host in the pod's `--master` if that is another control-plane node, or else an empty string."""
+        url = flags(pod).get("master", "")
+        host = host_of(url) or url
+        others = [node for node in self.nodes if node.name != pod.spec.node_name]
+        is_remote = host not in LOOPBACK_HOSTS and any(host in (*node.addresses, node.name) for node in others)
+        return host if is_remote else ""
+
     @property
     def etcd_members(self) -> EtcdMembers:
         """Where etcd runs: on the nodes of its Ready pods or, without pods, wherever the API servers connect to it.

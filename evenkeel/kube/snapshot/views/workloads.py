@@ -40,6 +40,16 @@ ContainersWithPaths = Sequence[tuple[str, Container]]
 class Workload:
     """A Deployment, StatefulSet, DaemonSet, Job or other workload, with its related objects."""
 
+    kind: str
+    namespace: str
+    name: str
+    labels: dict[str, str]
+    annotations: dict[str, str]
+    spec: PodSpec
+    """The spec of its pods."""
+    containers: ContainersWithPaths
+    """Its containers and sidecars, as pairs of a field path for findings and a `Container`."""
+
     def __init__(self, snapshot: Snapshot, obj: WorkloadObject) -> None:
         self.snapshot = snapshot
         self.object = obj
@@ -57,7 +67,7 @@ class Workload:
         self.template: PodTemplate = (
             obj.spec.job_template.spec.template if isinstance(obj, CronJob) else obj.spec.template
         )
-        self.spec: PodSpec = self.template.spec
+        self.spec = self.template.spec
         self.pod_labels = self.template.metadata.labels or {}
         self.replicated = isinstance(obj, REPLICATED_KINDS)
         # The field path of the pod spec, for findings.

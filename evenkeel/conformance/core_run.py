@@ -1,0 +1,134 @@
+"""The hooks and fixtures of a run with `--conformance`."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Generator
+from functools import partial
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import pytest
+
+from evenkeel.audit.expect import NotMeasuredError
+from evenkeel.audit.plugin import CONTROL_KEY, EXPECT_KEY, get_session
+from evenkeel.base.result import ha_core
+from evenkeel.base.result.ha_core import Group
+from evenkeel.base.result.model import Verdict
+from evenkeel.base.wording import relative_path
+from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
+from evenkeel.conformance import assessment, fixtures, limits, preview
+from evenkeel.kube.snapshot.views.workloads import Workloads
+from evenkeel.report import runs
+from evenkeel.report.stash import CONFORMANCE_KEY, PREVIEW_KEY
+from evenkeel.report.terminal import conformance
+
+
+class _Application(NamedTuple):
+    """Selects the cluster's own objects, and those of one application."""
+
+    references: set[str]
+
+    def has_object(self, reference: str, *, is_platform: bool = False) -> bool:
+        return is_platform or reference in self.references
+
+
+class CoreRun:
+    """Raises `pytest.UsageError` if the policy's limits are invalid, or the reports can't be written."""
+
+    def __init__(self, config: pytest.Config) -> None:
+        self._config = config
+        self._audit = audit = get_session(config)
+        self._obstacles: dict[str, str] = {}
+        self._fixture_names = fixtures.names()
+        profile = audit.input.profile
+        try:
+            self._observed = assessment.Observed(
+                limits=limits.in_force(profile),
+                is_control_plane_hidden=profile.control_plane == "hidden",
+                application=audit.option("app") if audit.names_application else "",
+                deviations=list(limits.looser_settings(profile)),
+            )
+            if audit.input.cluster is not None and not audit.option("run_dir"):
+                config.option.evenkeel_run_dir = str(runs.new_run_directory())
+        except ValueError as error:
+            raise pytest.UsageError(str(error)) from error
+        except OSError as error:
+            raise pytest.UsageError(f"{error}; name another place for the reports with --run-dir") from error
+        config.stash[CONFORMANCE_KEY] = partial(assessment.assess, self._observed)
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> Generator[None]:
+        """Order the tests as the core does, so that the application is installed before the cluster is read."""
+        yield
+        items.sort(key=lambda item: list(ha_core.BY_ID).index(_id_of(item)))
+        self._observed.names = {_id_of(item): item.nodeid for item in items}
+
+    def pytest_report_collectionfinish(self) -> list[str]:
+        return conformance.wrap(self._config.stash.get(PREVIEW_KEY, ()), self._config.get_terminal_writer().fullwidth)
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_collection_finish(self) -> None:
+        audit, cluster = self._audit, self._audit.input.cluster
+        if cluster is not None:
+            self._obstacles = preview.obstacles(audit, cluster)
+            url = audit.option("prometheus_url") or audit.input.profile.prometheus.url
+            has_prometheus = bool(url or cluster.external_urls().prometheus)
+            paragraphs = preview.describe(audit, self._observed.names, self._obstacles, has_prometheus)
+            self._config.stash[PREVIEW_KEY] = paragraphs
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_setup(self, item: pytest.Function) -> None:
+        if obstacle := self._obstacles.get(_id_of(item)):
+            pytest.skip(obstacle)
+        if ha_core.BY_ID[_id_of(item)].group is Group.APPLICATION:
+            item.fixturenames = ["evenkeel_only_the_application", *item.fixturenames]
+
+    @pytest.fixture(scope="session")
+    def evenkeel_only_the_application(self, application: Any) -> None:
+        """Make the invariants of applications ignore all but the one under test."""
+        audit = self._audit
+        audit.input.profile = audit.input.profile.for_namespace(application.namespace)
+        workloads = Workloads(audit.snapshot(), audit.input.profile).all()
+        own = [workload for workload in workloads if workload.reference == f"Deployment {application.name}"]
+        audit.narrowing = _Application({obj.reference for workload in own for obj in (workload, *workload.budgets)})
+
+    @pytest.fixture
+    def limit(self, request: pytest.FixtureRequest) -> limits.Limits:
+        """The limits of the running test: those of the core, or stricter ones from the policy."""
+        return self._observed.limits[_id_of(request.node)]
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_fixture_setup(self, fixturedef: pytest.FixtureDef[object]) -> Generator[None, object, object]:
+        """Note a fixture of the user's project that takes the place of one of the core's."""
+        __tracebackhide__ = True
+        file = inspect.getfile(fixturedef.func)
+        if fixturedef.argname in (*self._fixture_names, "limit") and Path(file) not in (
+            *fixtures.FILES,
+            Path(__file__),
+        ):
+            self._observed.deviations.append(f"{relative_path(file)} replaces the fixture {fixturedef.argname}")
+        return (yield)
+
+    @pytest.hookimpl(wrapper=True, trylast=True)
+    def pytest_pyfunc_call(self, pyfuncitem: pytest.Function) -> Generator[None, object, object]:
+        """Only a failed assertion or a fault that did not heal counts against the cluster.
+
+        Evenkeel also ends a test if a fault was refused, or a figure was not measured. Such a test is incomplete.
+        """
+        __tracebackhide__ = True
+        if collector := pyfuncitem.stash.get(EXPECT_KEY, None):
+            self._observed.collectors[_id_of(pyfuncitem)] = collector
+        try:
+            return (yield)
+        except pytest.fail.Exception as error:
+            faults: list[Any] = [
+                fault for name, fault in pyfuncitem.user_properties if name == EXPERIMENT_REPORT_PROPERTY
+            ]
+            if any(fault["verdict"] == Verdict.FAIL for fault in faults):
+                raise
+            raise NotMeasuredError(str(error)) from None
+
+
+def _id_of(item: pytest.Item) -> str:
+    return item.stash[CONTROL_KEY].id
