@@ -22,11 +22,11 @@ unexport PYTHONDONTWRITEBYTECODE
 
 on_lab := $(filter lab,$(or $(CLUSTER),lab))
 
-.PHONY: help prober renderers keda setup run meanwhile chaos load reference test test-unit test-kind nightly lint clean artifacts
+.PHONY: help prober renderers keda setup run chaos load reference test test-unit test-kind nightly lint clean artifacts
 .PHONY: test-computing test-waiting test-timed test-lab
 help:
 	@printf '%s\n' \
-	'make run      an HA cluster comes up on this machine, is audited, broken, measured and reported on (Linux, root)' \
+	'make run      an HA cluster comes up on this machine, and the HA core tests whether it conforms (Linux, root)' \
 	'make run CLUSTER=kubeconfig [CONTEXT=NAME] [KUBECONFIG=FILE]' \
 	'              the read-only part on a cluster you have; needs neither root nor Linux' \
 	'make chaos    every fault there is, on the lab: the complete set of the recovery suite (up to 45 minutes)' \
@@ -78,18 +78,8 @@ setup: $(READY) prober renderers artifacts
 keda: artifacts
 	@$(PYTHON_HERE) -m evenkeel.lab.artifacts --extra keda
 
-# Building takes minutes, the first time: there is something to see before it, and to do meanwhile.
-meanwhile: $(READY)
-	@$(PYTHON_HERE) -m evenkeel.lab.artifacts --status >/dev/null || { \
-	$(VENV)/bin/evenkeel audit examples/classic-mistakes --output matrix || true; \
-	printf '%s\n' '' 'That was examples/classic-mistakes. For your own, in another terminal (this only reads):' \
-	'    $(VENV)/bin/evenkeel audit                     # the cluster of your kubeconfig' \
-	'    $(VENV)/bin/evenkeel audit DIR' '' \
-	'Now the lab is built, once: a Kubernetes cluster, in about 6 minutes on 2 cores.'; }
-
-# The lab and its probes share the CPUs on which a pod must start within seconds, hence half the usual rate.
-run: $(READY) $(if $(on_lab),meanwhile artifacts) prober
-	@$(VENV)/bin/evenkeel run $(if $(on_lab),--cluster lab --allow-disruption --app-rate 10,--cluster '$(CLUSTER)') \
+run: $(READY) $(if $(on_lab),artifacts) prober
+	@$(VENV)/bin/evenkeel run $(if $(on_lab),--cluster lab --conformance --allow-disruption,--cluster '$(CLUSTER)') \
 	$(if $(CONTEXT),--context '$(CONTEXT)') $(if $(on_lab),,$(if $(KUBECONFIG),--kubeconfig '$(KUBECONFIG)')) $(ARGS)
 
 chaos: $(READY) prober artifacts

@@ -10,6 +10,7 @@ PARTS = (
     "standalone",
     "lab",
     "audit",
+    "conformance",
     "experiments",
     "faults",
     "load",

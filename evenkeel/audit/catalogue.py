@@ -10,6 +10,7 @@ from pathlib import Path
 from evenkeel.audit import suites
 from evenkeel.audit.control import LAYERS, Control, get_control
 from evenkeel.base.installation import content
+from evenkeel.base.result import ha_core
 
 
 @cache
@@ -73,6 +74,8 @@ def json_entry(control: Control) -> dict[str, object]:
 PAGE_HEADER = """# Controls
 
 Generated from the suites by `python -m evenkeel.cli.generate`; edit the controls, not this page.
+*core* is part of the [HA core](ha-core.md). All other controls are extended, and their layers are the groups that
+`--controls` selects, as in `--controls access,lifecycle`.
 *live* needs a cluster or a snapshot of one; the others check manifests too. *complete* belongs to runs of
 the complete set only (`--complete`). What an *advice* control finds fails an audit only if it is broken now,
 disables a way to recover, or causes an outage that is not allowed.
@@ -82,7 +85,12 @@ disables a way to recover, or causes an outage that is not allowed.
 
 
 def _table_row(control: Control) -> str:
-    marks = {"live": control.live, "complete": control.set == "complete", "advice": control.advice}
+    marks = {
+        "core": control.id in ha_core.BY_ID,
+        "live": control.live,
+        "complete": control.set == "complete",
+        "advice": control.advice,
+    }
     marked = "".join(f" *{mark}*" for mark, holds in marks.items() if holds)
     return f"| {control.id} | {control.severity}{marked} | {control.title} |\n"
 

@@ -275,4 +275,4 @@ def addons() -> None:
     """
     from evenkeel.kube.clusters.addons import manifest
 
-    print_result(manifest(names=("coredns", "metrics-server")))
+    typer.echo(manifest(names=("coredns", "metrics-server")))

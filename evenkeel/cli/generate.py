@@ -10,6 +10,7 @@ from pathlib import Path
 from evenkeel.audit.catalogue import render_markdown
 from evenkeel.base.installation import content
 from evenkeel.chaos.faults import catalogue, experiment_file
+from evenkeel.cli import core_text
 from evenkeel.cli.chaos_text import faults_markdown
 from evenkeel.cli.doctor_text import support_table_markdown
 
@@ -23,6 +24,7 @@ def write_files(root: Path) -> None:
     files[root / "evenkeel" / "base" / "profile" / "fault_ids.py"] = _fault_ids_module()
     reference = root / "docs" / "reference"
     files[reference / "controls.md"] = render_markdown()
+    files[reference / "ha-core.md"] = core_text.markdown()
     files[reference / "faults.md"] = faults_markdown()
     files[reference / "fault-support.md"] = support_table_markdown()
     for path, text in files.items():

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Generator
-from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -33,6 +32,17 @@ class _Application(NamedTuple):
         return is_platform or reference in self.references
 
 
+@pytest.fixture(scope="session")
+def evenkeel_only_the_application(application: Any, pytestconfig: pytest.Config) -> None:
+    """Make the invariants of applications ignore all but the one under test."""
+    audit = get_session(pytestconfig)
+    audit.input.profile = audit.input.profile.for_namespace(application.namespace)
+    workloads = Workloads(audit.snapshot(), audit.input.profile).all()
+    own = [workload for workload in workloads if workload.reference == f"Deployment {application.name}"]
+    budgets = {budget.reference for workload in own for budget in workload.budgets}
+    audit.narrowing = _Application({workload.reference for workload in own} | budgets)
+
+
 class CoreRun:
     """Raises `pytest.UsageError` if the policy's limits are invalid, or the reports can't be written."""
 
@@ -55,7 +65,7 @@ class CoreRun:
             raise pytest.UsageError(str(error)) from error
         except OSError as error:
             raise pytest.UsageError(f"{error}; name another place for the reports with --run-dir") from error
-        config.stash[CONFORMANCE_KEY] = partial(assessment.assess, self._observed)
+        config.stash[CONFORMANCE_KEY] = lambda run: assessment.assess(self._observed, run)
 
     @pytest.hookimpl(wrapper=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> Generator[None]:
@@ -83,15 +93,6 @@ class CoreRun:
             pytest.skip(obstacle)
         if ha_core.BY_ID[_id_of(item)].group is Group.APPLICATION:
             item.fixturenames = ["evenkeel_only_the_application", *item.fixturenames]
-
-    @pytest.fixture(scope="session")
-    def evenkeel_only_the_application(self, application: Any) -> None:
-        """Make the invariants of applications ignore all but the one under test."""
-        audit = self._audit
-        audit.input.profile = audit.input.profile.for_namespace(application.namespace)
-        workloads = Workloads(audit.snapshot(), audit.input.profile).all()
-        own = [workload for workload in workloads if workload.reference == f"Deployment {application.name}"]
-        audit.narrowing = _Application({obj.reference for workload in own for obj in (workload, *workload.budgets)})
 
     @pytest.fixture
     def limit(self, request: pytest.FixtureRequest) -> limits.Limits:

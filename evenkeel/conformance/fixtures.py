@@ -7,7 +7,7 @@ import pytest
 from evenkeel.audit.suites import import_suite
 from evenkeel.base.installation import content
 
-FILES = [content.folder("fixtures") / f"{name}.py" for name in ("application", "autoscaler", "prometheus")]
+FILES = [content.folder("fixtures") / f"{name}.py" for name in ("application", "autoscaler", "cluster", "prometheus")]
 
 
 def load(manager: pytest.PytestPluginManager) -> None:

@@ -6,7 +6,7 @@ import pytest
 
 from evenkeel.audit import suites
 from evenkeel.conformance import fixtures
-lazy from evenkeel.conformance.core_run import CoreRun
+lazy from evenkeel.conformance import core_run
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -27,4 +27,5 @@ def pytest_configure(config: pytest.Config) -> None:
     fixtures.load(config.pluginmanager)
     # The failure matrix decides which findings of an audit are only advice. In the core, every finding counts.
     config.pluginmanager.unregister(name="evenkeel.audit.matrix_plugin")
-    config.pluginmanager.register(CoreRun(config))
+    config.pluginmanager.register(core_run)
+    config.pluginmanager.register(core_run.CoreRun(config))

@@ -18,6 +18,10 @@ steady-state-hypothesis:
         func: count_min_pods
         arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
     - type: probe
+      name: application-replicas-are-ready
+      tolerance: true
+      provider: {type: python, module: evenkeel.chaos.toolkit, func: all_replicas_are_ready}
+    - type: probe
       name: nodes-are-ready
       tolerance: true
       provider:

@@ -17,6 +17,10 @@ steady-state-hypothesis:
         module: chaosk8s.pod.probes
         func: count_min_pods
         arguments: {ns: "${app_namespace}", label_selector: "${app_selector}", min_count: "${app_replicas}"}
+    - type: probe
+      name: application-replicas-are-ready
+      tolerance: true
+      provider: {type: python, module: evenkeel.chaos.toolkit, func: all_replicas_are_ready}
 method:
   - type: action
     name: dependency-delay

@@ -125,21 +125,24 @@ def test_the_leaders_node_loses_power(
     chaos: Chaos,
     application: Application,
     control_plane: ControlPlane,
+    leader_nodes: list[str],
     write_to_api: Callable[[], object],
     prometheus: Prometheus,
     limit: Limits,
 ) -> None:
-    """The node of etcd's leader loses power, with all other leaders on it. While it is off, the API must accept writes
-    again, and a pod is deleted. Prometheus must show its replacement, which needs a controller-manager and a scheduler.
+    """The node of the leading controller-manager loses power, and then that of etcd's leader if it was another. While
+    a node is off, the API must accept writes again, and a pod is deleted. Prometheus must show its replacement, which
+    needs a controller-manager and a scheduler.
     """
-    pods = prometheus.follow(READY_PODS, application)
     nodes = [node.name for node in control_plane.nodes]
     with chaos.probe(application.service, avoid=nodes) as requests, chaos.client(write_to_api, rate=4) as writes:
-        with chaos.fault("master-power-cut", app=application.name, target="leader") as cut:
-            eventually(writes.succeeding, within_s=limit.recovery_s)
-            with chaos.fault("pod-kill", app=application.name, target="delete"):
-                recovery_s = pods.seconds_until_new(1, since=cut.times.injected, timeout_s=limit.recovery_s)
-                assert recovery_s <= limit.recovery_s
+        for node in leader_nodes:
+            pods = prometheus.follow(READY_PODS, application)
+            with chaos.fault("master-power-cut", app=application.name, on=f"node/{node}") as cut:
+                eventually(writes.succeeding, within_s=limit.recovery_s)
+                with chaos.fault("pod-kill", app=application.name, target="delete"):
+                    recovery_s = pods.seconds_until_new(1, since=cut.times.injected, timeout_s=limit.recovery_s)
+                    assert recovery_s <= limit.recovery_s
     assert writes.max_outage_s <= limit.api_outage_s
     assert requests.max_outage_s <= limit.outage_s
 

@@ -88,10 +88,11 @@ def test_make_run_requires_the_lab_artifacts() -> None:
     assert "--where-possible" not in dry_run("run")
 
 
-def test_make_run_audits_manifests_before_building_the_lab() -> None:
+def test_make_run_is_the_core_on_the_lab_and_nothing_else() -> None:
     commands = dry_run("run")
-    assert commands.index("evenkeel audit ") < commands.rindex("evenkeel.lab.artifacts")
-    assert "evenkeel audit" not in dry_run("run", "CLUSTER=kubeconfig")
+    assert "evenkeel run --cluster lab --conformance --allow-disruption" in commands
+    assert "evenkeel audit" not in commands
+    assert "--allow-disruption" not in dry_run("run", "CLUSTER=kubeconfig")
 
 
 def test_make_chaos_runs_every_fault_and_only_on_the_lab() -> None:

@@ -43,7 +43,7 @@ def test_every_imported_distribution_is_declared(folders: tuple[str, ...], extra
     declared = distribution_names([*PROJECT["dependencies"], *extra_requirements])
     providers = packages_distributions()
     available = {package for package, names in providers.items() if distribution_names(names) & declared}
-    available |= {*sys.stdlib_module_names, *SHIPPED, *folders}
+    available |= {*sys.stdlib_module_names, *SHIPPED, *folders, "fixtures"}
     undeclared = {
         f"{path.relative_to(ROOT)}: {package}"
         for folder in folders

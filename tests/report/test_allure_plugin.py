@@ -91,7 +91,7 @@ def test_the_built_in_controls_have_their_labels_and_verdicts(tmp_path: Path) ->
     assert replicas["name"] == f"APP-01 {next(entry['title'] for entry in controls if entry['id'] == 'APP-01')}"
     failed = next(control for control in controls if control["verdict"] == "fail")
     assert failed["findings"][0]["object"] in results[failed["id"]]["statusDetails"]["trace"]
-    assert [link["url"] for link in replicas["links"]] == ["https://git.example/suites/application/test_replicas.py"]
+    assert [link["url"] for link in replicas["links"]] == ["https://git.example/suites/application/test_core.py"]
 
 
 @pytest.fixture

@@ -22,6 +22,7 @@ from evenkeel.chaos.faults.fault import Fault
 
 TOOLKIT = "evenkeel.chaos.toolkit"
 NODE_PROBE = "nodes-are-ready"
+_HYPOTHESIS = "steady-state-hypothesis"
 _TEMPLATE = Template("""\
 title: $title
 description: >-
@@ -42,6 +43,12 @@ steady-state-hypothesis:
         func: count_min_pods
         arguments: {ns: "$${app_namespace}", label_selector: "$${app_selector}", min_count: "$${app_replicas}"}
 $rest""")
+_READINESS_PROBE = """\
+    - type: probe
+      name: application-replicas-are-ready
+      tolerance: true
+      provider: {type: python, module: evenkeel.chaos.toolkit, func: all_replicas_are_ready}
+"""
 _NODE_PROBE = f"""\
     - type: probe
       name: {NODE_PROBE}
@@ -97,6 +104,7 @@ def render(fault: Fault) -> str:
         if not fault.hits_only_pods:
             hypothesis += ", and every node is Ready"
             rest = _NODE_PROBE + rest
+        rest = _READINESS_PROBE + rest
     description = textwrap.fill(catalogue.description(fault), 116, initial_indent="  ", subsequent_indent="  ")
     return _TEMPLATE.substitute(title=title, fault=fault.id, description=description, hypothesis=hypothesis, rest=rest)
 
@@ -140,10 +148,12 @@ def from_arguments(arguments: Mapping[str, Any]) -> tuple[Experiment, Fault]:
 def user_sections(copy: Mapping[str, Any], fault: Fault) -> list[str]:
     """Return the names of the sections that a user has added or changed in a copy of the fault's generated file.
 
-    A section that is missing or empty in the copy does not count as changed.
+    A section or a probe that is missing in the copy does not count as a change.
     """
     generated = document(fault)
-    sections = ["steady-state-hypothesis", "rollbacks", "controls", "configuration", "secrets", "runtime"]
+    probes = (copy.get(_HYPOTHESIS) or {}).get("probes") or ()
+    has_own_probes = any(probe not in generated[_HYPOTHESIS]["probes"] for probe in probes)
+    sections = [_HYPOTHESIS] * has_own_probes + ["rollbacks", "controls", "configuration", "secrets", "runtime"]
     # If the file has an entry named "evenkeel" under `extensions`, its method calls chaostoolkit-kubernetes and must
     # stay as generated. Otherwise the method calls Evenkeel, and the user may change its arguments.
     if extension(copy) is not None:

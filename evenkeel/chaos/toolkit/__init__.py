@@ -100,6 +100,11 @@ def after_hypothesis_control(context: dict[str, Any]) -> None:
     _hypothesis_scope.close()
 
 
+def all_replicas_are_ready() -> bool:
+    """Return whether the application has as many Ready pods as it should. A pod can run, and still not serve."""
+    return hypothesis.has_ready_replicas(_settings or from_environment())
+
+
 def run_fault(fault: str, target: str, **durations: Any) -> dict[str, Any]:
     """Run the fault with this name or id on `target`, and return the result as an entry of `experiments[]` in run.json.
 

@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from evenkeel.chaos.context import application
+from evenkeel.chaos.context.experiment_context import desired_replicas
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.experiment_file import NODE_PROBE
 from evenkeel.chaos.faults.toolkit.shipped import application_variables
@@ -39,3 +40,10 @@ def targeting(settings: Settings, hypothesis: dict[str, Any], configuration: dic
         hypothesis["probes"] = [probe for probe in hypothesis["probes"] if probe["name"] != NODE_PROBE]
     with official_client.use_cluster(cluster):
         yield
+
+
+def has_ready_replicas(settings: Settings) -> bool:
+    rest = Rest.for_cluster(settings.open_cluster())
+    target = application.resolve(rest, settings.applications[0])
+    ready = sum(pod.ready for pod in application.pods_of(rest, target))
+    return ready >= max(1, desired_replicas(application.workload(rest, target)))

@@ -9,6 +9,6 @@ Read `prepare.py` first.
 
 from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.lab.artifacts.artifacts import Artifacts
-from evenkeel.lab.artifacts.prepare import absent, prepare
+from evenkeel.lab.artifacts.prepare import prepare
 
-__all__ = ["ArtifactError", "Artifacts", "absent", "prepare"]
+__all__ = ["ArtifactError", "Artifacts", "prepare"]

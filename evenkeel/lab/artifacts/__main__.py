@@ -1,6 +1,5 @@
 """`python -m evenkeel.lab.artifacts`: prepare the lab's binaries and images, or show which are ready.
 
---status           list the missing artifacts without changing anything
 --where-possible   if the lab can't run here, print the reason and exit with 0 (with 1 if CI=true)
 --extra NAME       also build the extra images whose names contain NAME
 --remove           remove the cache
@@ -14,7 +13,7 @@ import sys
 import time
 
 from evenkeel.artifacts.cache import cache_root
-from evenkeel.lab.artifacts import ArtifactError, absent, prepare
+from evenkeel.lab.artifacts import ArtifactError, prepare
 from evenkeel.lab.artifacts.extras.catalogue import EXTRAS
 from evenkeel.lab.artifacts.extras.extra import archive
 from evenkeel.lab.artifacts.requirements import check_host
@@ -29,11 +28,6 @@ def main(arguments: list[str]) -> int:
     """
     try:
         match arguments:
-            case ["--status"]:
-                check_host()
-                missing = absent()
-                sys.stdout.write(f"absent: {', '.join(missing)}\n" if missing else "everything is there\n")
-                return 1 if missing else 0
             case ["--remove"]:
                 for name in _CACHE_DIRECTORIES:
                     shutil.rmtree(cache_root() / name, ignore_errors=True)
@@ -51,7 +45,7 @@ def main(arguments: list[str]) -> int:
             case ["--extra", name]:
                 _prepare(name)
             case _:
-                valid = "--status, --where-possible, --extra NAME, --remove"
+                valid = "--where-possible, --extra NAME, --remove"
                 sys.stderr.write(f"unknown arguments {' '.join(arguments)}; known: {valid}\n")
                 return 4
     except ArtifactError as error:

@@ -73,15 +73,6 @@ def prepare(progress: Progress) -> Artifacts:
         return _prepare_from(origin, progress)
 
 
-def absent() -> list[str]:
-    """Return the names of what `prepare` would have to download, build or assemble, without changing anything."""
-    if _prepared_origin():
-        return []
-    missing_binaries = [binary.name for _, binary in binaries.missing(ImageOrigin().required_binaries)]
-    packages = [] if debian.home().is_dir() else ["Debian's packages"]
-    return [*missing_binaries, *packages, "the images"]
-
-
 def _prepared_origin() -> ImageOrigin | None:
     """Return the origin that an earlier run prepared completely, or None."""
     origins = [

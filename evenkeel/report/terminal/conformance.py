@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import textwrap
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from rich.text import Text
 
@@ -29,9 +29,8 @@ def wrap(paragraphs: Iterable[str], width: int) -> list[str]:
 def render(report: Conformance, *, width: int, color: bool) -> str:
     console = BufferedConsole(width, color=color)
     measured = [test for test in report.with_status(Status.PASSED) if any(not f.is_minimum for f in test.figures)]
-    print_list(console, "Passed", [(test.id, f"{test.requirement}: {_figures(test)}") for test in measured])
-    failed = report.with_status(Status.FAILED)
-    print_list(console, "Failed", [(test.id, f"{test.requirement}: {_failure(test)}") for test in failed])
+    print_list(console, "Passed", [row for test in measured for row in _rows(test)])
+    print_list(console, "Failed", [row for test in report.with_status(Status.FAILED) for row in _rows(test)])
     for title, status in (("Incomplete", Status.INCOMPLETE), ("The provider's responsibility", Status.PROVIDER)):
         by_reason = defaultdict(list)
         for test in report.with_status(status):
@@ -44,11 +43,10 @@ def render(report: Conformance, *, width: int, color: bool) -> str:
     return console.output.lstrip("\n")
 
 
-def _figures(test: ConformanceTest) -> str:
-    figures = (figure for figure in test.figures if figure.measured is not None or figure.timed_out)
-    return ", ".join(f"{words.label(each)} {words.measured(each)} ({words.limit(each)})" for each in figures)
-
-
-def _failure(test: ConformanceTest) -> str:
-    is_count = any(figure.is_minimum for figure in test.figures)  # which its finding names already
-    return "; ".join(filter(None, ["" if is_count else _figures(test), test.reason]))
+def _rows(test: ConformanceTest) -> Iterator[tuple[str, str]]:
+    yield test.id, test.requirement
+    for figure in test.figures:
+        if not figure.is_minimum:  # a finding names such a count itself
+            yield "", f"{words.label(figure)}: {words.measured(figure)} ({words.limit(figure)})"
+    if test.reason:
+        yield "", test.reason

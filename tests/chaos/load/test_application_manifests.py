@@ -11,7 +11,7 @@ import pytest
 from evenkeel.chaos.load.keda import GATEWAY_RETRIES
 from evenkeel.chaos.load.manifests import APPLICATIONS_DIRECTORY, manifest
 from evenkeel.chaos.load.scenarios.overload import Overload, gateway_variables
-from evenkeel.kube.clusters.versions import IMAGES
+from evenkeel.kube.clusters.versions import IMAGES, PROMETHEUS_IMAGE
 from evenkeel.lab.artifacts.extras import catalogue
 from evenkeel.lab.layout import FORWARDED_NODE_PORTS
 from evenkeel.lab.systems import store
@@ -28,6 +28,9 @@ MANIFESTS = {
     "consumer": manifest("consumer", "here"),
     "adapter": manifest("adapter", "here", prometheus=PROMETHEUS, certificate="LS0t", key="LS0t"),
     "filler": manifest("filler", "here", replicas=4, cpu="600m"),
+    "reference": manifest("reference", "here"),
+    "autoscaler": manifest("autoscaler", "here"),
+    "prometheus": manifest("prometheus", "here", watched='["here"]', pods="web-.*"),
     "store": store.SYSTEM.objects(),
 }
 
@@ -44,6 +47,7 @@ def test_every_application_is_covered() -> None:
 @pytest.mark.parametrize("objects", MANIFESTS.values(), ids=MANIFESTS.keys())
 def test_variables_are_substituted_and_images_are_available(objects: list[dict[str, Any]]) -> None:
     available_images = {*IMAGES.values(), *catalogue.EXTRAS, store.IMAGE.reference}
+    available_images.add(PROMETHEUS_IMAGE)  # the lab has a Prometheus of its own, so it never starts this one
     for resource in objects:
         assert {"apiVersion", "kind", "metadata"} <= resource.keys()
         assert "${" not in json.dumps(resource)
