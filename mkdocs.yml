@@ -36,6 +36,7 @@ nav:
       - tutorial/first-audit.md
   - How-to guides:
       - how-to/install.md
+      - how-to/conformance.md
       - how-to/audit-a-repository.md
       - how-to/environments.md
       - how-to/review-a-change.md
@@ -63,6 +64,7 @@ nav:
       - how-to/lab.md
       - how-to/troubleshooting.md
   - Reference:
+      - reference/ha-core.md
       - reference/controls.md
       - reference/faults.md
       - reference/fault-support.md

@@ -14,7 +14,7 @@ from evenkeel.cli.output import exit_on_error, exit_with_error, print_json, prin
 app = typer.Typer(
     name="cluster",
     no_args_is_help=True,
-    help="Check a cluster, save a snapshot, print RBAC roles or add-ons, stop all runs, or roll back a killed one.",
+    help="Check a cluster, save a snapshot, print roles or add-ons, stop all runs, or roll back a killed one.",
 )
 
 

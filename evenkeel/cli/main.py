@@ -33,7 +33,7 @@ SUMMARIES = {
     "run": "Run the whole suite on a cluster: the audit and, if permitted, faults and load tests.",
     "prove": "Test a service or a namespace with real faults, and roll every change back.",
     "report": "Show, compare and export the results of runs.",
-    "cluster": "Check a cluster, save a snapshot, print RBAC roles or add-ons, stop all runs, or roll back a killed one.",
+    "cluster": "Check a cluster, save a snapshot, print roles or add-ons, stop all runs, or roll back a killed one.",
     "lab": "Run the lab: a highly available Kubernetes cluster in Linux namespaces on this machine. Needs root.",
 }
 """The first line of each command's help, so that `evenkeel --help` need not import it. A test keeps the two equal."""

@@ -42,8 +42,10 @@ __all__ = [
     "InstantSample",
     "InvalidValueError",
     "Journey",
+    "Leases",
     "LoadOutcome",
     "Node",
+    "Nodes",
     "NotApplicable",
     "Outcome",
     "Pod",
@@ -51,6 +53,7 @@ __all__ = [
     "Probes",
     "Profile",
     "RequestStats",
+    "Services",
     "Snapshot",
     "TemporaryNamespace",
     "Workload",
@@ -106,6 +109,9 @@ MODULES = {
     "Node": "evenkeel.kube.objects.cluster",
     "Snapshot": "evenkeel.kube.snapshot.snapshot",
     "Profile": "evenkeel.base.profile",
+    "Services": "evenkeel.kube.snapshot.views.services",
+    "Nodes": "evenkeel.kube.snapshot.views.nodes",
+    "Leases": "evenkeel.kube.snapshot.views.leases",
     "Budgets": "evenkeel.kube.snapshot.views.budgets",
     "ControlPlane": "evenkeel.kube.snapshot.views.control_plane",
     "Etcd": "evenkeel.audit.system.etcd",
@@ -145,8 +151,11 @@ if TYPE_CHECKING:
     from evenkeel.kube.snapshot.views.budgets import Budgets
     from evenkeel.kube.snapshot.views.cluster_dns import ClusterDNS
     from evenkeel.kube.snapshot.views.control_plane import ControlPlane
+    from evenkeel.kube.snapshot.views.leases import Leases
+    from evenkeel.kube.snapshot.views.nodes import Nodes
     from evenkeel.kube.snapshot.views.ports import serving_containers
     from evenkeel.kube.snapshot.views.rollout import rollout_bounds
+    from evenkeel.kube.snapshot.views.services import Services
     from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
     from evenkeel.model.scheduling.spread import is_kept_on_one_node
     from evenkeel.model.software.controllers import has_controller_permissions

@@ -22,7 +22,9 @@ _INTRODUCTION = """# Python API
 Import these names from `evenkeel.testing`. All other modules are internal. `pytest_plugins = ["evenkeel.testing"]` adds
 the fixture `chaos`, which is a `Chaos`, and the marker `under_fault`. See [the guide](../how-to/pytest.md)."""
 _MAX_SIGNATURE_LENGTH = 100
-_PUBLIC_MEMBERS = {"Snapshot": ("list_objects", "list_in_namespace", "get_object", "require_cluster", "age_s")}
+_PUBLIC_MEMBERS = {
+    "Snapshot": ("of_kind", "list_objects", "list_in_namespace", "get_object", "require_cluster", "age_s")
+}
 """The methods of those classes that are only partly public."""
 _SECTION = re.compile(r"^(Args|Raises):\n((?: {4}.*\n?)+)", re.MULTILINE)
 

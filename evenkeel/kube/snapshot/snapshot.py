@@ -20,7 +20,7 @@ from evenkeel.base.result.model import NEEDS_CLUSTER
 from evenkeel.base.result.reasons import Reason, ReasonCode
 from evenkeel.kube import unstructured
 from evenkeel.kube.decode import Problem
-from evenkeel.kube.kinds import by_model
+from evenkeel.kube.kinds import by_key, by_model
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.snapshot.image_answers import ImageAnswer
 from evenkeel.kube.snapshot.unread import could_hold
@@ -133,6 +133,18 @@ class Snapshot:
             code = ReasonCode.NEEDS_CLUSTER if model in self.beyond_namespace else ReasonCode.UNREADABLE
             raise Unreadable(f"{by_model(model).plural} could not be read: {self.unreadable[model]}", code)
         return cast("Sequence[T]", self.objects.get(model, ()))
+
+    def of_kind(self, kind: str) -> Sequence[Object]:
+        """Return all objects of a kind, such as "Service" or "Ingress.networking.k8s.io".
+
+        Their fields are those of the API in snake case, as in `service.spec.cluster_ip`, as far as Evenkeel reads them.
+
+        Raises:
+            Unreadable: Evenkeel does not read that kind, or it could not be listed.
+        """
+        if (found := by_key(kind)) is None:
+            raise Unreadable(f"{kind} is no kind that Evenkeel reads; write KIND.GROUP, such as Deployment.apps")
+        return self.list_objects(found.model)
 
     @property
     def unread_namespaces(self) -> Reason | None:

@@ -1,0 +1,49 @@
+"""The core's tests are those of its table, and a reader can follow them."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import re
+
+import pytest
+
+from evenkeel import testing
+from evenkeel.audit import catalogue, suites
+from evenkeel.base.result import ha_core
+from evenkeel.chaos.faults import catalogue as faults
+from evenkeel.chaos.faults import experiment_file
+
+DISRUPTING = [test for test in ha_core.TESTS if test.disrupts]
+
+
+def test_the_core_files_have_exactly_the_tests_of_the_table():
+    controls = catalogue.all_controls().values()
+    assert {c.id for c in controls if "/test_core.py::" in catalogue.pytest_node_id(c)} == ha_core.BY_ID.keys()
+    assert [c.id for c in controls if c.set == "conformance"] == [test.id for test in DISRUPTING]
+
+
+@pytest.mark.parametrize("layer", ["system", "application"])
+def test_the_invariants_import_only_the_public_api(layer):
+    tree = ast.parse((suites.SUITES_DIR / layer / "test_core.py").read_text())
+    imports = [node for node in ast.walk(tree) if isinstance(node, ast.Import | ast.ImportFrom)]
+    assert [node.module for node in imports] == ["__future__", "evenkeel.testing"]
+    assert {alias.name for alias in imports[1].names} <= set(testing.__all__)
+
+
+@pytest.mark.parametrize("test", DISRUPTING, ids=lambda test: test.id)
+def test_each_limit_is_asserted_and_prometheus_is_behind_no_condition(test):
+    source = inspect.getsource(catalogue.all_controls()[test.id].function)
+    assert sorted(re.findall(r"assert \S+ <= limit\.(\w+)", source)) == sorted(test.limits)
+    assert "prometheus.follow(READY_PODS" in source
+    assert not any(isinstance(node, ast.If) for node in ast.walk(ast.parse(source)))
+
+
+def test_a_copy_of_an_experiment_file_may_lack_a_probe_but_not_have_its_own():
+    fault = faults.fault("pod-kill")
+    copy = experiment_file.document(fault)
+    probes = copy["steady-state-hypothesis"]["probes"]
+    probes.pop()
+    assert experiment_file.user_sections(copy, fault) == []
+    probes[0]["tolerance"] = False
+    assert experiment_file.user_sections(copy, fault) == ["steady-state-hypothesis"]
