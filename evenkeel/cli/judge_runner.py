@@ -74,7 +74,7 @@ def _exit_status(run: Run) -> tuple[int, str]:
 
     A run that did not finish, or in which nothing has passed or is waived, never gets the code 0.
     """
-    faults = replace(run, controls=[], experiments=_results(run))
+    faults = replace(run, controls=[], conformance=None, experiments=_results(run))
     verdict.summarize(faults, 0)
     outcomes = [(faults.summary.exit_code or 0, services.exit_reason(faults.services) or "; ".join(run.problems))]
     if run.plan is not None:

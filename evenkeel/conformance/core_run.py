@@ -5,7 +5,7 @@ from __future__ import annotations
 import inspect
 from collections.abc import Generator
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 import pytest
 
@@ -15,21 +15,14 @@ from evenkeel.base.result import ha_core
 from evenkeel.base.result.ha_core import Group
 from evenkeel.base.result.model import Verdict
 from evenkeel.base.wording import relative_path
+from evenkeel.chaos.checks import starvation
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.conformance import assessment, fixtures, limits, preview
-from evenkeel.kube.snapshot.views.workloads import Workloads
+from evenkeel.conformance.neighbours import WithoutNeighbours
+from evenkeel.kube.clusters.pressure import CpuUsage
 from evenkeel.report import runs
 from evenkeel.report.stash import CONFORMANCE_KEY, PREVIEW_KEY
 from evenkeel.report.terminal import conformance
-
-
-class _Application(NamedTuple):
-    """Selects the cluster's own objects, and those of one application."""
-
-    references: set[str]
-
-    def has_object(self, reference: str, *, is_platform: bool = False) -> bool:
-        return is_platform or reference in self.references
 
 
 @pytest.fixture(scope="session")
@@ -37,10 +30,7 @@ def evenkeel_only_the_application(application: Any, pytestconfig: pytest.Config)
     """Make the invariants of applications ignore all but the one under test."""
     audit = get_session(pytestconfig)
     audit.input.profile = audit.input.profile.for_namespace(application.namespace)
-    workloads = Workloads(audit.snapshot(), audit.input.profile).all()
-    own = [workload for workload in workloads if workload.reference == f"Deployment {application.name}"]
-    budgets = {budget.reference for workload in own for budget in workload.budgets}
-    audit.narrowing = _Application({workload.reference for workload in own} | budgets)
+    audit.narrowing = WithoutNeighbours.of(audit.snapshot(), audit.input.profile, f"Deployment {application.name}")
 
 
 class CoreRun:
@@ -115,20 +105,29 @@ class CoreRun:
     def pytest_pyfunc_call(self, pyfuncitem: pytest.Function) -> Generator[None, object, object]:
         """Only a failed assertion or a fault that did not heal counts against the cluster.
 
-        Evenkeel also ends a test if a fault was refused, or a figure was not measured. Such a test is incomplete.
+        A test is incomplete if its fault was refused, a figure was not measured, or the machine was overloaded.
         """
         __tracebackhide__ = True
         if collector := pyfuncitem.stash.get(EXPECT_KEY, None):
             self._observed.collectors[_id_of(pyfuncitem)] = collector
+        cpu_before = self._cpu_usage() if ha_core.BY_ID[_id_of(pyfuncitem)].disrupts else None
         try:
             return (yield)
+        except AssertionError:
+            contention = starvation.contention([cpu_before, cpu_before and self._cpu_usage()])
+            if contention and (contention.starved or contention.cpu_wait_fraction > starvation.MAX_CPU_WAIT):
+                raise NotMeasuredError(f"it missed a limit on an overloaded machine: {contention}") from None
+            raise
         except pytest.fail.Exception as error:
-            faults: list[Any] = [
-                fault for name, fault in pyfuncitem.user_properties if name == EXPERIMENT_REPORT_PROPERTY
-            ]
+            properties = pyfuncitem.user_properties
+            faults: list[Any] = [fault for name, fault in properties if name == EXPERIMENT_REPORT_PROPERTY]
             if any(fault["verdict"] == Verdict.FAIL for fault in faults):
                 raise
             raise NotMeasuredError(str(error)) from None
+
+    def _cpu_usage(self) -> CpuUsage | None:
+        cluster = self._audit.input.cluster
+        return None if cluster is None else cluster.cpu_usage()
 
 
 def _id_of(item: pytest.Item) -> str:

@@ -50,6 +50,7 @@ def join(parts: Sequence[Run], name: str) -> Run:
         loads=[result for part in parts for result in part.loads],
         matrix=_merge_matrices([part.matrix for part in parts if part.matrix is not None], experiments),
         coverage=next((part.coverage for part in parts if part.coverage and not part.coverage.complete), last.coverage),
+        conformance=None,  # only one whole run can show it
         diff_from_earlier=None,
         private_text=", ".join(dict.fromkeys(part.private_text for part in parts if part.private_text)),
         problems=list(dict.fromkeys(problem for part in parts for problem in part.problems)),

@@ -177,9 +177,13 @@ def test_the_pod_is_removed_after_the_load(
 ) -> None:
     """Locust stops once the autoscaler has added a pod. Prometheus must show the minimum of pods again in time."""
     pods = prometheus.follow(READY_PODS, autoscaler.application)
+
+    def has_added_a_pod() -> bool:
+        return autoscaler.has_grown(pods.now())
+
     with chaos.probe(autoscaler.application.service) as requests:
         with chaos.locust(SURGE, host=chaos.url(autoscaler.application.service), users=USERS, spawn_rate=USERS):
-            eventually(lambda: autoscaler.has_grown(pods.now()), within_s=limit.scale_down_s)
+            eventually(has_added_a_pod, within_s=limit.scale_down_s)
         scale_down_s = pods.seconds_until(autoscaler.has_shrunk, since=time.monotonic(), timeout_s=limit.scale_down_s)
         assert scale_down_s <= limit.scale_down_s
         eventually(autoscaler.has_stopped_surplus_pods, within_s=limit.scale_down_s)

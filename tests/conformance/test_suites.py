@@ -10,9 +10,14 @@ import pytest
 
 from evenkeel import testing
 from evenkeel.audit import catalogue, suites
+from evenkeel.audit.expect import Expect
+from evenkeel.audit.verdict import compute_outcome
+from evenkeel.base import profile as profiles
 from evenkeel.base.result import ha_core
 from evenkeel.chaos.faults import catalogue as faults
 from evenkeel.chaos.faults import experiment_file
+from evenkeel.conformance.neighbours import WithoutNeighbours
+from tests.model.impact.clusters import shop_object, snapshot
 
 DISRUPTING = [test for test in ha_core.TESTS if test.disrupts]
 
@@ -47,3 +52,15 @@ def test_a_copy_of_an_experiment_file_may_lack_a_probe_but_not_have_its_own():
     assert experiment_file.user_sections(copy, fault) == []
     probes[0]["tolerance"] = False
     assert experiment_file.user_sections(copy, fault) == ["steady-state-hypothesis"]
+
+
+def test_only_the_findings_about_neighbours_are_left_out():
+    objects = [shop_object("Deployment", name, "apps/v1", spec={"replicas": 1}) for name in ("web", "blog")]
+    selection = WithoutNeighbours.of(snapshot(*objects), profiles.load("kubeadm"), "Deployment shop/web")
+    controls, expect = catalogue.all_controls(), Expect()
+    for name in ("web", "blog"):
+        expect(f"Deployment shop/{name}", False)
+    findings = compute_outcome(controls["APP-01"], expect, None, narrowing=selection).findings
+    assert [finding.object for finding in findings] == ["Deployment shop/web"]
+    for test in ha_core.BY_ID:
+        assert compute_outcome(controls[test], None, AssertionError("late"), narrowing=selection).verdict == "fail"
