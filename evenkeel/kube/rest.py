@@ -41,10 +41,11 @@ class ConnectionClosedError(RestError):
 
 
 class Rest:
-    """A typed client for the API of one cluster."""
+    """A typed client for the API of one cluster. Without `keep_alive`, each request has a new connection."""
 
-    def __init__(self, client: Client) -> None:
+    def __init__(self, client: Client, *, keep_alive: bool = True) -> None:
         self.client = client
+        self._keep_alive = keep_alive
 
     @classmethod
     def for_cluster(cls, cluster: ClusterAccess) -> Rest:
@@ -68,11 +69,13 @@ class Rest:
         body: Any = None,
         *,
         content_type: str = "application/json",
+        is_read: bool = False,
         timeout_s: float = TIMEOUT_S,
     ) -> bytes:
         """Send a request and return the response body.
 
-        A GET is retried for `timeout_s` while its connection closes, or while the server is too busy.
+        A GET, or another request that `is_read`, is retried for `timeout_s` while its connection closes, or while the
+        server is too busy.
 
         Raises:
             RestError: The status is not 2xx, or no response arrived within `timeout_s` seconds.
@@ -80,19 +83,22 @@ class Rest:
         url = path + (f"?{urlencode(query)}" if query else "")
         headers = {"Accept": "application/json"} | ({} if body is None else {"Content-Type": content_type})
         headers["User-Agent"] = EVENKEEL  # the API server records it as the field manager
+        if not self._keep_alive:
+            headers["Connection"] = "close"
+        is_read = is_read or method == "GET"
         data = None if body is None else msgspec.json.encode(body)
         deadline = clock.now() + timeout_s
         while True:
             try:
                 response = self.client.request(method, url, headers, (timeout_s, timeout_s), data)
                 # An API server sends 429 while it fills the cache of a resource, as at the first use of a new CRD.
-                is_busy = method == "GET" and response.status == HTTPStatus.TOO_MANY_REQUESTS
+                is_busy = is_read and response.status == HTTPStatus.TOO_MANY_REQUESTS
                 if not is_busy or clock.now() + FAILOVER_DELAY_S > deadline:
                     break
                 clock.sleep(FAILOVER_DELAY_S)
             except (ProtocolError, SSLError) as error:
                 # Until it has a healthy API server again, a load balancer closes established and new connections.
-                if method != "GET" or clock.now() + FAILOVER_DELAY_S > deadline:
+                if not is_read or clock.now() + FAILOVER_DELAY_S > deadline:
                     raise ConnectionClosedError(f"{method} {path}: no response: {error}") from error
                 clock.sleep(FAILOVER_DELAY_S)
             except HTTPError as error:

@@ -31,9 +31,12 @@ class FakeApiServer:
         self.processed = True
         self.request_count = 0
         self.statuses: list[int] = []  # of the next requests other than a DELETE
+        self.source_ports: set[int] = set()
         api = self
 
         class Handler(BaseHTTPRequestHandler):
+            protocol_version = "HTTP/1.1"
+
             def do_DELETE(self) -> None:
                 precondition_uid = json.loads(self.rfile.read(int(self.headers["Content-Length"])))["preconditions"][
                     "uid"
@@ -47,6 +50,12 @@ class FakeApiServer:
                 self.respond(status)
 
             def do_GET(self) -> None:
+                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                api.request_count += 1
+                api.source_ports.add(self.client_address[1])
+                if api.request_count <= api.connections_to_close:
+                    self.close_connection = True
+                    return
                 self.respond(api.statuses.pop(0))
 
             def do_POST(self) -> None:
@@ -117,3 +126,19 @@ def test_only_a_read_is_retried_while_the_server_is_busy(api: FakeApiServer, res
     rest.request("GET", POD_PATH)
     with pytest.raises(RestError, match="429"):
         rest.request("POST", f"{POD_PATH}/eviction")
+
+
+def test_a_post_that_only_reads_is_retried_when_its_connection_closes(api: FakeApiServer, rest: Rest) -> None:
+    api.connections_to_close, api.statuses = 2, [201]
+    rest.request("POST", "/reviews", body={}, is_read=True)
+    assert api.request_count == 3
+
+
+@pytest.mark.parametrize(("keep_alive", "connections"), [(True, 1), (False, 3)])
+def test_without_keep_alive_each_request_has_a_new_connection(
+    keep_alive: bool, connections: int, api: FakeApiServer, rest: Rest
+) -> None:
+    api.statuses = [200] * 3
+    for _ in range(3):
+        Rest(rest.client, keep_alive=keep_alive).request("GET", POD_PATH)
+    assert len(api.source_ports) == connections

@@ -216,7 +216,7 @@ def _is_allowed(rest: Rest, permission: Permission) -> bool:
         "kind": "SelfSubjectAccessReview",
         "spec": {"resourceAttributes": attributes},
     }
-    data = rest.post("/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", body)
+    data = rest.request("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", body=body, is_read=True)
     return msgspec.json.decode(data, type=_Review).status.allowed
 
 

@@ -9,7 +9,10 @@ import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator
+from contextlib import closing
+from itertools import pairwise
 from pathlib import Path
+from statistics import mode
 
 import pytest
 from msgspec.structs import replace
@@ -36,15 +39,17 @@ class Server:
         self.response = response
         self._socket = socket.create_server(("127.0.0.1", 0), backlog=64)
         self.port = self._socket.getsockname()[1]
+        self.source_ports: list[int] = []
         self._held: list[socket.socket] = []
         threading.Thread(target=self._serve, daemon=True).start()
 
     def _serve(self) -> None:
         while True:
             try:
-                client, _ = self._socket.accept()
+                client, (_, source_port) = self._socket.accept()
             except OSError:
                 return
+            self.source_ports.append(source_port)
             if self.response is None:
                 self._held.append(client)
                 continue
@@ -116,6 +121,15 @@ def test_healthy_service_gives_ordered_ok_samples(
     assert outcomes(samples) == {ProbeOutcome.OK}
     assert [s.seq for s in samples] == list(range(len(samples)))
     assert all(s.scheduled <= s.start <= s.end for s in samples)
+
+
+def test_source_ports_are_used_in_turn_so_that_none_meets_a_stale_conntrack_entry(
+    names: FakeDns, tmp_path: Path
+) -> None:
+    with closing(Server(OK_RESPONSE)) as server:
+        run(http(server.port), names.resolver(tmp_path), duration_s=2)
+    # Another program may hold a port, and then the kernel chooses. It always chooses an even step.
+    assert mode(later - port for port, later in pairwise(server.source_ports)) == 1
 
 
 @pytest.mark.parametrize(

@@ -67,6 +67,7 @@ enum { MAX_REJECTED = 3, MAX_UNACCEPTED = 30 }; /* consecutive responses after w
 
 enum state { FREE, RESOLVING, CONNECTING, READING };
 enum part { STATUS_LINE, HEADER, BODY, CHUNK_SIZE, CHUNK, CHUNK_END, TRAILER }; /* of an HTTP response */
+enum { FIRST_PORT = 32768, PORT_COUNT = 28232 }; /* Linux's default range of source ports */
 enum { DNS_PORT = 53, A = 1, AAAA = 28 };
 
 struct slot {
@@ -337,13 +338,30 @@ static int parse_address(const char *text, uint16_t port, struct sockaddr_storag
 	return address->ss_family != 0;
 }
 
+/*
+ * Uses the source ports in turn. The kernel's choice jumps to a random place every 10 s, and so now and then to the ports
+ * of connections that a dead pod never answered. For 2 minutes, conntrack sends those to the dead pod again.
+ * If the port is taken, the kernel chooses.
+ */
+static void bind_next_port(int fd, sa_family_t family, socklen_t size)
+{
+	static uint32_t count;
+	struct sockaddr_storage source;
+	parse_address(family == AF_INET ? "0.0.0.0" : "::", FIRST_PORT + (start_time + count++) % PORT_COUNT, &source);
+	(void)bind(fd, (const struct sockaddr *)&source, size);
+}
+
 static void connect_to(struct probe *probe, const struct sockaddr_storage *destination, int type)
 {
 	socklen_t size = destination->ss_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
 	probe->fd = socket(destination->ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (probe->fd < 0)
+	if (probe->fd < 0) {
 		finish_probe(probe, SKIPPED); /* this process has reached a resource limit */
-	else if (connect(probe->fd, (const struct sockaddr *)destination, size) < 0 && errno != EINPROGRESS)
+		return;
+	}
+	if (type == SOCK_STREAM)
+		bind_next_port(probe->fd, destination->ss_family, size);
+	if (connect(probe->fd, (const struct sockaddr *)destination, size) < 0 && errno != EINPROGRESS)
 		finish_probe(probe, outcome_for_errno(errno));
 }
 
