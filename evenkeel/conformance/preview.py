@@ -79,8 +79,9 @@ def describe(
     ]
     if invariants := len(running) - len(disrupting):
         paragraphs.append(f"- It checks {count(invariants, 'invariant')}.")
-    users = (Group.LOAD,) if audit.names_application else (Group.APPLICATION, Group.FAULTS, Group.LOAD)
-    installs = ["a reference application"] if any(test.group in users for test in running) else []
+    scales = any(test.group is Group.LOAD or test.id == CONTROL_PLANE_POWER_CUT for test in running)
+    tests_reference = not audit.names_application and any(test.group is not Group.CLUSTER for test in running)
+    installs = ["a reference application"] if scales or tests_reference else []
     installs += ["a small Prometheus"] if disrupting and not has_prometheus else []
     if installs:
         paragraphs.append(f"- It installs {' and '.join(installs)} in a new namespace, which it deletes afterwards.")

@@ -127,22 +127,24 @@ def test_the_leaders_node_loses_power(
     control_plane: ControlPlane,
     leader_nodes: list[str],
     write_to_api: Callable[[], object],
+    reference_application: Application,
+    add_a_replica: Callable[[], None],
     prometheus: Prometheus,
     limit: Limits,
 ) -> None:
     """The node of the leading controller-manager loses power, and then that of etcd's leader if it was another. While
-    a node is off, the API must accept writes again, and a pod is deleted. Prometheus must show its replacement, which
-    needs a controller-manager and a scheduler.
+    a node is off, the API must accept writes again, and the reference application is scaled up. Prometheus must show
+    the new pod, which needs a controller-manager and a scheduler.
     """
     nodes = [node.name for node in control_plane.nodes]
     with chaos.probe(application.service, avoid=nodes) as requests, chaos.client(write_to_api, rate=4) as writes:
         for node in leader_nodes:
-            pods = prometheus.follow(READY_PODS, application)
+            pods = prometheus.follow(READY_PODS, reference_application)
             with chaos.fault("master-power-cut", app=application.name, on=f"node/{node}") as cut:
                 eventually(writes.succeeding, within_s=limit.recovery_s)
-                with chaos.fault("pod-kill", app=application.name, target="delete"):
-                    recovery_s = pods.seconds_until_new(1, since=cut.times.injected, timeout_s=limit.recovery_s)
-                    assert recovery_s <= limit.recovery_s
+                add_a_replica()
+                recovery_s = pods.seconds_until_new(1, since=cut.times.injected, timeout_s=limit.recovery_s)
+                assert recovery_s <= limit.recovery_s
     assert writes.max_outage_s <= limit.api_outage_s
     assert requests.max_outage_s <= limit.outage_s
 
