@@ -10,7 +10,8 @@ from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.result.model import Control, Finding, Run, Verdict
-from evenkeel.report import html, teams
+from evenkeel.report import conformance, html, teams
+from tests.conformance.test_assessment import assessed
 from tests.report import browser
 from tests.report.browser import Page
 from tests.report.example_matrix import with_dependencies
@@ -225,6 +226,12 @@ def test_an_audit_of_two_findings_prints_on_three_pages(page: Page, run: Run, tm
     (tmp_path / "audit.html").write_text(html.render(replace(run, experiments=[], loads=[])))
     page.open(tmp_path / "audit.html")
     assert 1 <= page.printed_pages() <= 3
+
+
+def test_the_report_of_a_conformant_cluster_prints_on_one_page(page: Page, tmp_path: Path) -> None:
+    (tmp_path / "conformance.html").write_bytes(conformance.render(assessed())["conformance.html"])
+    page.open(tmp_path / "conformance.html")
+    assert page.printed_pages() == 1
 
 
 def test_a_run_of_forty_faults_prints_on_few_pages(page: Page, run: Run, tmp_path: Path) -> None:
