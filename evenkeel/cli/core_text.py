@@ -50,9 +50,14 @@ def markdown() -> str:
     )
 
 
-def _row(test: CoreTest) -> str:
-    limits = (
-        f"{ha_core.FIGURES[name]} (`{name}`): at most {amount(name, value)}" for name, value in test.limits.items()
+def describe_limits(test_id: str) -> str:
+    """Return the limits of a test of the core. It is empty for any other control."""
+    limits = ha_core.BY_ID[test_id].limits if test_id in ha_core.BY_ID else {}
+    return "; ".join(
+        f"{ha_core.FIGURES[name]} (`{name}`): at most {amount(name, value)}" for name, value in limits.items()
     )
+
+
+def _row(test: CoreTest) -> str:
     file = f"{catalogue.all_controls()[test.id].layer}/test_core.py"
-    return f"| {test.id} | {test.group} | {test.requirement} | {'; '.join(limits)} | `{file}` |"
+    return f"| {test.id} | {test.group} | {test.requirement} | {describe_limits(test.id)} | `{file}` |"

@@ -36,6 +36,7 @@ class Entry(NamedTuple):
 
 def _controls(prefix: str | None = None) -> Iterator[Entry]:
     from evenkeel.audit import catalogue
+    from evenkeel.cli import core_text
 
     for control in (catalogue.all_controls() if prefix is None else catalogue.controls_of(prefix)).values():
         scope = "a live cluster, or a snapshot of one" if control.live else "clusters, snapshots and manifests"
@@ -49,6 +50,7 @@ def _controls(prefix: str | None = None) -> Iterator[Entry]:
             ("effect", effect),
             ("why", control.reason),
             ("check", control.evaluation),
+            ("limits", core_text.describe_limits(control.id)),
             ("remedy", control.remedy),
             ("source", control.source),
             ("test", catalogue.pytest_node_id(control)),

@@ -92,6 +92,9 @@ def _status(test: CoreTest, observed: Observed, run: Run) -> tuple[Status, str]:
     for fault in run.experiments:
         if fault.test == observed.names[test.id] and fault.verdict is not Verdict.PASS:
             return Status.FAILED if fault.verdict is Verdict.FAIL else Status.INCOMPLETE, fault.reason
+    for name, limit in vars(observed.limits[test.id]).items():
+        if limit.measured is None:
+            return Status.INCOMPLETE, f"the test did not compare {name} with the core's limit"
     return Status.PASSED, ""
 
 

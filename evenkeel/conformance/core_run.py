@@ -34,12 +34,13 @@ def evenkeel_only_the_application(application: Any, pytestconfig: pytest.Config)
 
 
 class CoreRun:
-    """Raises `pytest.UsageError` if the policy's limits are invalid, or the reports can't be written."""
+    """Raises `pytest.UsageError` if `--app` or the policy's limits are invalid, or the reports can't be written."""
 
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
         self._audit = audit = get_session(config)
-        self._obstacles: dict[str, str] = {}
+        cluster = audit.input.cluster
+        self._obstacles = {} if cluster is None else preview.obstacles(audit, cluster)
         self._fixture_names = fixtures.names()
         profile = audit.input.profile
         try:
@@ -49,7 +50,7 @@ class CoreRun:
                 application=audit.option("app") if audit.names_application else "",
                 deviations=list(limits.looser_settings(profile)),
             )
-            if audit.input.cluster is not None and not audit.option("run_dir"):
+            if cluster is not None and not audit.option("run_dir"):
                 config.option.evenkeel_run_dir = str(runs.new_run_directory())
         except ValueError as error:
             raise pytest.UsageError(str(error)) from error
@@ -71,7 +72,6 @@ class CoreRun:
     def pytest_collection_finish(self) -> None:
         audit, cluster = self._audit, self._audit.input.cluster
         if cluster is not None:
-            self._obstacles = preview.obstacles(audit, cluster)
             url = audit.option("prometheus_url") or audit.input.profile.prometheus.url
             has_prometheus = bool(url or cluster.external_urls().prometheus)
             paragraphs = preview.describe(audit, self._observed.names, self._obstacles, has_prometheus)

@@ -10,6 +10,8 @@ from math import ceil
 from evenkeel.audit.session import AuditSession
 from evenkeel.base.result import ha_core
 from evenkeel.base.result.ha_core import Group
+from evenkeel.chaos.context.application import pods_of
+from evenkeel.conformance import named_application
 from evenkeel.kube.clusters.cluster import Capability, Cluster
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.rest import Rest, RestError
@@ -34,7 +36,7 @@ SECONDS = {  # by test: with fast timings as on the lab, and with Kubernetes' de
 
 
 def obstacles(audit: AuditSession, cluster: Cluster) -> dict[str, str]:
-    """Return, by test, the first reason for which it can't run."""
+    """Return, by test, the first reason for which it can't run. Raises `pytest.UsageError` if `--app` is wrong."""
     found: dict[str, str] = {}
 
     def block(tests: Collection[str], reason: str) -> None:
@@ -49,10 +51,15 @@ def obstacles(audit: AuditSession, cluster: Cluster) -> dict[str, str]:
     if not audit.option("allow_disruption"):
         block(needs_reference, "name your application with --app, or let --allow-disruption install a reference")
         block(of(Group.FAULTS, Group.LOAD), "faults and load need --allow-disruption")
+    rest = Rest.for_cluster(cluster)
+    if audit.names_application:
+        app = named_application.find(cluster, audit.option("app"))
+        with suppress(RestError):
+            if not any(pod.ready for pod in pods_of(rest, app)):
+                block(of(Group.APPLICATION, Group.FAULTS), f"{app} has no Ready pod; repair it, or scale it up")
     if namespace := cluster.confined_to:
         block([*needs_reference, *of(Group.CLUSTER, Group.FAULTS, Group.LOAD)], f"this run is confined to {namespace}")
         return found
-    rest = Rest.for_cluster(cluster)
     with suppress(RestError):  # each fault's preflight reports missing permissions
         nodes = rest.items("/api/v1/nodes", Node)
         if (workers := sum(node.ready and not node.control_plane for node in nodes)) < 2:
@@ -77,6 +84,8 @@ def describe(
     paragraphs = [
         f"{ha_core.NAME}, version {ha_core.VERSION}: {len(running)} of its {len(ha_core.TESTS)} tests will run."
     ]
+    if not selected:
+        paragraphs.append("- None of them is selected. To run extended tests, leave out --conformance.")
     if invariants := len(running) - len(disrupting):
         paragraphs.append(f"- It checks {count(invariants, 'invariant')}.")
     scales = any(test.group is Group.LOAD or test.id == CONTROL_PLANE_POWER_CUT for test in running)

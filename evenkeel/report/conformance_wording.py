@@ -20,6 +20,12 @@ def totals(report: Conformance) -> str:
     return f"{report.core}, version {report.version}: {', '.join(counts)}."
 
 
+def headline(report: Conformance) -> str:
+    """Return the result with its totals, and why it is not the core's if that is so."""
+    looser = f" {NOT_THE_CORES}: {'; '.join(report.deviations)}." if report.deviations else ""
+    return f"{report.result.value.capitalize()}. {totals(report)}{looser}"
+
+
 def label(figure: ConformanceFigure) -> str:
     return ha_core.FIGURES.get(figure.name, figure.name)
 

@@ -8,7 +8,7 @@ confirmed, or is only advice.
 
 The verdict `fail` is a failure, and so is an `unknown` control in a strict run. All other verdicts except `pass` are
 reported as skipped, with their reason. An unfinished run gets an extra test case with an error, so that a partly
-evaluated cluster never appears to pass.
+evaluated cluster never appears to pass. So does an incomplete run of the HA core, whose result is a test case too.
 """
 
 from __future__ import annotations
@@ -17,10 +17,11 @@ from collections.abc import Sequence
 
 from msgspec import Struct
 
+from evenkeel.base.result.conformance import Conformance, Result
 from evenkeel.base.result.coverage import Coverage
 from evenkeel.base.result.model import Control, Experiment, Run, State, Verdict
 from evenkeel.base.result.plan import Weakness
-from evenkeel.report import coverage, page, plan, services, teams, weaknesses, wording
+from evenkeel.report import conformance_wording, coverage, page, plan, services, teams, weaknesses, wording
 
 MAX_FINDINGS = 200
 
@@ -40,6 +41,8 @@ def render(run: Run) -> str:
     """Return the XML document. Characters that XML does not allow are escaped."""
     # The suite "losses" has no test cases. It holds the failure matrix as properties.
     suites: dict[str, list[Case]] = {"losses": []} if run.matrix is not None and run.matrix.rows else {}
+    if run.conformance is not None:
+        suites["conformance"] = [_conformance_case(run.conformance)]
     for name, controls in wording.group_by_layer(services.with_controls(run)).items():
         suites[name or "other"] = [_control_case(control, strict=run.strict) for control in controls]
     if cases := _plan_cases(weaknesses.of_run(run)):
@@ -61,6 +64,13 @@ def render(run: Run) -> str:
             "junit.xml.j2", run=run, suites=suites, weaknesses=weaknesses.of_run(run), teams=teams.totals([run])
         )
     )
+
+
+def _conformance_case(report: Conformance) -> Case:
+    outcome = {Result.CONFORMANT: "", Result.NOT_CONFORMANT: "failure", Result.INCOMPLETE: "error"}[report.result]
+    lines = [f"{test.id}: {test.status.value}: {test.reason}" for test in report.tests if test.reason]
+    name = f"{report.core}, version {report.version}"
+    return Case(name, 0.0, outcome, report.result.value, conformance_wording.headline(report), lines)
 
 
 def _plan_cases(found: weaknesses.Weaknesses) -> list[Case]:

@@ -33,7 +33,7 @@ from evenkeel.base.wording import join_truncated
 from evenkeel.base.wording import one_line as one_line
 from evenkeel.base.wording import printable as printable
 from evenkeel.base.wording import strip_backticks as strip_backticks
-from evenkeel.report import services
+from evenkeel.report import conformance_wording, services
 
 LAYERS = {
     "system": "System resource",
@@ -246,6 +246,8 @@ def worst_first(control: Control) -> tuple[int, int, str]:
 
 def headline(run: Run) -> str:
     """Summarize the run in one sentence."""
+    if run.conformance is not None and run.state is State.FINISHED:
+        return printable(conformance_wording.headline(run.conformance))
     if run.plan is not None and run.state is State.FINISHED:
         return with_part(run, _describe_plan(run, run.plan))
     return with_part(run, _describe_verdict(run))

@@ -49,6 +49,7 @@ __all__ = [
     "NotApplicable",
     "Outcome",
     "Pod",
+    "PodDisruptionBudget",
     "PodSelector",
     "Probes",
     "Profile",
@@ -63,20 +64,16 @@ __all__ = [
     "check_disruption_budget",
     "check_node_spread",
     "check_ready_pods",
-    "checks_readiness",
     "consistently",
     "control",
     "eventually",
-    "failure_detection_s",
-    "has_controller_permissions",
-    "is_kept_on_one_node",
     "one_pod",
+    "pods_to_keep",
     "replica_advice",
     "responsible_control",
     "rollout_bounds",
     "second_replica_risk",
     "serving_containers",
-    "shares_liveness_check",
 ]
 
 MODULES = {
@@ -107,6 +104,7 @@ MODULES = {
     "Container": "evenkeel.kube.objects.pod",
     "Pod": "evenkeel.kube.objects.pod",
     "Node": "evenkeel.kube.objects.cluster",
+    "PodDisruptionBudget": "evenkeel.kube.objects.policy",
     "Snapshot": "evenkeel.kube.snapshot.snapshot",
     "Profile": "evenkeel.base.profile",
     "Services": "evenkeel.kube.snapshot.views.services",
@@ -119,14 +117,10 @@ MODULES = {
     "check_ready_pods": "evenkeel.audit.redundancy",
     "check_node_spread": "evenkeel.audit.redundancy",
     "check_disruption_budget": "evenkeel.audit.redundancy",
+    "pods_to_keep": "evenkeel.audit.redundancy",
     "serving_containers": "evenkeel.kube.snapshot.views.ports",
-    "shares_liveness_check": "evenkeel.audit.application.probes",
-    "checks_readiness": "evenkeel.audit.application.probes",
-    "failure_detection_s": "evenkeel.audit.application.probes",
     "rollout_bounds": "evenkeel.kube.snapshot.views.rollout",
     "InvalidValueError": "evenkeel.kube.quantities",
-    "is_kept_on_one_node": "evenkeel.model.scheduling.spread",
-    "has_controller_permissions": "evenkeel.model.software.controllers",
     "responsible_control": "evenkeel.model.software.singletons",
     "second_replica_risk": "evenkeel.model.software.singletons",
     "replica_advice": "evenkeel.model.software.singletons",
@@ -137,15 +131,15 @@ The modules are imported on first use, because enabling the plugin must not impo
 """
 
 if TYPE_CHECKING:
-    from evenkeel.audit.application.probes import checks_readiness, failure_detection_s, shares_liveness_check
     from evenkeel.audit.control import control
     from evenkeel.audit.expect import Expect, NotApplicable
-    from evenkeel.audit.redundancy import check_disruption_budget, check_node_spread, check_ready_pods
+    from evenkeel.audit.redundancy import check_disruption_budget, check_node_spread, check_ready_pods, pods_to_keep
     from evenkeel.audit.system.etcd import Etcd
     from evenkeel.base.profile import Profile
     from evenkeel.chaos.clients.data.store import DataStore
     from evenkeel.kube.objects.cluster import Node
     from evenkeel.kube.objects.pod import Container, Pod
+    from evenkeel.kube.objects.policy import PodDisruptionBudget
     from evenkeel.kube.quantities import InvalidValueError
     from evenkeel.kube.snapshot.snapshot import Snapshot
     from evenkeel.kube.snapshot.views.budgets import Budgets
@@ -157,8 +151,6 @@ if TYPE_CHECKING:
     from evenkeel.kube.snapshot.views.rollout import rollout_bounds
     from evenkeel.kube.snapshot.views.services import Services
     from evenkeel.kube.snapshot.views.workloads import Workload, Workloads
-    from evenkeel.model.scheduling.spread import is_kept_on_one_node
-    from evenkeel.model.software.controllers import has_controller_permissions
     from evenkeel.model.software.singletons import replica_advice, responsible_control, second_replica_risk
     from evenkeel.prometheus.client import InstantSample
     from evenkeel.testing.api import Chaos

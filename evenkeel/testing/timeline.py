@@ -61,12 +61,13 @@ def client_lines(calls: Iterable[Call]) -> list[Line]:
     """
     per_client = []
     for name, client_calls in by_name(sorted(calls, key=lambda call: call.start)).items():
+        label = name if len(name) <= 24 else f"{name[:11]}…{name[-12:]}"  # the end tells similar clients apart
         calls_by_error = defaultdict(list)
         for call in client_calls:
             if call.error:
                 calls_by_error[_VARYING.sub("", call.error)].append(call)
         lines = [
-            Line(same[0].start, "client", f"{name[:24]}: {len(same):,} × {same[0].error}")
+            Line(same[0].start, "client", f"{label}: {len(same):,} × {same[0].error}")
             for same in sorted(calls_by_error.values(), key=len, reverse=True)
         ]
         if lines:
@@ -74,7 +75,7 @@ def client_lines(calls: Iterable[Call]) -> list[Line]:
             state = "still fails" if client_calls[-1].error else "succeeds from here on"
             lines.insert(
                 1,
-                Line(client_calls[min(last_failure + 1, len(client_calls) - 1)].end, "client", f"{name[:24]}: {state}"),
+                Line(client_calls[min(last_failure + 1, len(client_calls) - 1)].end, "client", f"{label}: {state}"),
             )
             per_client.append(lines)
     return [line for line in chain.from_iterable(zip_longest(*per_client)) if line is not None]

@@ -6,22 +6,17 @@ from evenkeel.testing import (
     Budgets,
     Expect,
     InvalidValueError,
+    PodDisruptionBudget,
     Profile,
-    Workload,
     Workloads,
-    check_disruption_budget,
     check_node_spread,
-    checks_readiness,
     control,
-    failure_detection_s,
-    has_controller_permissions,
-    is_kept_on_one_node,
+    pods_to_keep,
     replica_advice,
     responsible_control,
     rollout_bounds,
     second_replica_risk,
     serving_containers,
-    shares_liveness_check,
 )
 
 
@@ -54,88 +49,6 @@ def test_two_replicas(workloads: Workloads, profile: Profile, expect: Expect) ->
         message = "" if enough else f"has {count} replica(s){replica_advice(workload, profile.min_replicas)}"
         path, value = workload.replicas_evidence
         expect(workload, enough, message, path=path, value=value)
-
-
-@control(
-    "APP-04",
-    "Every serving container has a readiness probe",
-    severity="high",
-    for_services=True,
-    reason="Without a readiness probe a container gets traffic as soon as its process starts, and keeps getting it "
-    "when it can't respond.",
-    remedy="Add a readinessProbe that succeeds only when the container can serve requests. If that is a sidecar "
-    "for metrics, add the probe to the application instead: a failed exporter must not take the pod out of service.",
-)
-def test_serving_containers_have_readiness_probe(workloads: Workloads, expect: Expect) -> None:
-    """Every container or sidecar that a Service port targets must have a readinessProbe. If no container declares that
-    port, at least one container of the pod must have the probe. If no Service selects the pods, the containers that
-    declare a port are checked. Jobs are skipped, and DaemonSets are checked only if a Service selects their pods. A
-    missing probe is only advice if there is no Service, or if the workload has a single pod that an update stops first,
-    because no other pod could get the requests instead. It is also only advice on a sidecar if the first container has
-    the probe. At most one container of a workload fails the control.
-    """
-    for workload in workloads.all():
-        if workload.kind not in ("Job", "CronJob") and not workload.scaled_to_zero:
-            main = next(iter(workload.spec.containers or ()), None)
-            # A missing probe is only advice (`minor`) if the pod's first container has one. It is also only advice on
-            # every serving container after the first, so that at most one container fails the control.
-            only_advise = main is not None and main.readiness_probe is not None
-            for container_path, container in serving_containers(workload):
-                message = f"container {container.name} serves without a readiness probe"
-                has_probe = container.readiness_probe is not None
-                minor = not has_probe and (only_advise or not workload.services or _never_has_second_pod(workload))
-                expect(workload, has_probe, message, path=f"{container_path}.readinessProbe", minor=minor)
-                only_advise = True
-
-
-def _never_has_second_pod(workload: Workload) -> bool:
-    """Return whether the workload has one pod, has no autoscaler, and stops that pod first in an update."""
-    try:
-        bounds = rollout_bounds(workload)
-    except InvalidValueError:
-        return False  # APP-09 reports it
-    return bounds is not None and bounds.replicas == 1 and bounds.unavailable >= 1 and workload.autoscaler is None
-
-
-@control(
-    "APP-05",
-    "Every serving container has a liveness probe, slower than its readiness probe if both make the same check",
-    severity="medium",
-    for_services=True,
-    reason="A process that hangs serves no requests until it is restarted. A liveness probe that fails too soon "
-    "restarts containers that are only busy.",
-    remedy="Add a livenessProbe that checks only the process itself, or that fails later than the readinessProbe.",
-)
-def test_serving_containers_have_liveness_probe(workloads: Workloads, expect: Expect) -> None:
-    """Every container that APP-04 checks must have a livenessProbe. If it makes the same check as the readinessProbe
-    (the same handler, with port names resolved), its period x failureThreshold + timeout must be longer, so that an
-    overloaded container stops receiving traffic before it is restarted. Controllers, whose service account may watch
-    objects and modify some, are exempt from this comparison, because their work does not arrive as requests. A missing
-    probe is advice, because many programs exit when they fail. A shared check that fails too soon is advice too, unless
-    the workload has several replicas and the probe's path names readiness. Such an endpoint usually checks
-    dependencies, so all replicas would be restarted together.
-    """
-    for workload in workloads.long_running():
-        for container_path, container in serving_containers(workload):
-            path = f"{container_path}.livenessProbe"
-            name = f"container {container.name}"
-            liveness = container.liveness_probe
-            readiness = container.readiness_probe
-            if liveness is None:
-                expect(workload, False, f"{name} has no liveness probe", path=path, minor=True)
-            elif readiness is None or not shares_liveness_check(container):
-                expect(workload, True)
-            else:
-                liveness_s = failure_detection_s(liveness)
-                readiness_s = failure_detection_s(readiness)
-                detail = f"liveness fails after {liveness_s} s, readiness after {readiness_s} s"
-                message = (
-                    f"{name} uses the same check for liveness and readiness, "
-                    f"and is restarted no later than it is marked unready: {detail}"
-                )
-                acceptable = liveness_s > readiness_s or has_controller_permissions(workload)
-                restarts_all = workload.effective_replicas > 1 and checks_readiness(liveness)
-                expect(workload, acceptable, message, path=path, value=liveness_s, minor=not restarts_all)
 
 
 @control(
@@ -184,26 +97,6 @@ def test_rolling_update_keeps_a_pod_serving(workloads: Workloads, expect: Expect
 
 
 @control(
-    "APP-12",
-    "Workloads with several replicas have a disruption budget",
-    severity="medium",
-    needs_nodes=True,
-    advice=True,
-    reason="Without a budget, a drain or an upgrade may evict all replicas at once.",
-    remedy="Add a PodDisruptionBudget (policy/v1) that selects the pods, with maxUnavailable 1.",
-    source="Kubernetes: Disruptions",
-)
-def test_replicated_workloads_have_a_pdb(workloads: Workloads, expect: Expect) -> None:
-    """For every workload with at least two pods, a PodDisruptionBudget in its namespace must select the labels of its
-    pod template. An absent selector selects nothing, and an empty one selects the whole namespace. Pods that a required
-    pod affinity keeps on one node are skipped, because a budget would block the drain; APP-19 reports them.
-    """
-    for workload in workloads.replicated_nonzero():
-        if workload.effective_replicas >= 2 and not is_kept_on_one_node(workload):
-            check_disruption_budget(workload, expect)
-
-
-@control(
     "APP-13",
     "Disruption budgets allow at least one eviction, so that nodes can be drained",
     severity="high",
@@ -227,6 +120,39 @@ def test_pdb_allows_a_drain(budgets: Budgets, expect: Expect) -> None:
 
 
 @control(
+    "APP-14",
+    "Every disruption budget keeps at least one pod, or a quorum",
+    severity="medium",
+    reason="A budget that allows the eviction of all pods protects nothing: one drain may stop the whole service.",
+    remedy="Use maxUnavailable 1 (or minAvailable of at least 1) instead of 100 %, 0, or more than there are pods.",
+    source="Kubernetes: Specifying a Disruption Budget",
+)
+def test_pdb_keeps_at_least_one_pod(budgets: Budgets, expect: Expect) -> None:
+    """The budget must keep at least one of the minimum replicas of all selected workloads, with percentages rounded up.
+    For pods without a known owner, status.desiredHealthy of a live cluster is used. A budget without minAvailable and
+    maxUnavailable keeps no pod. Single pods are skipped, because a budget could only keep them by blocking the drain
+    (APP-01 reports them). A budget for the members of a known quorum must keep that quorum, because several nodes may
+    be drained at once.
+    """
+    for budget in budgets.list_objects(PodDisruptionBudget):
+        try:
+            required_and_total = budgets.required_and_total(budget)
+        except InvalidValueError:
+            continue  # APP-13 reports it
+        if required_and_total is not None:
+            path = "spec.minAvailable"
+            value = budget.spec.min_available
+            if budget.spec.max_unavailable is not None:
+                path = "spec.maxUnavailable"
+                value = budget.spec.max_unavailable
+            required, total = required_and_total
+            quorum = pods_to_keep(budgets.workloads(budget))
+            effect = f"their quorum is {quorum}" if required else "a drain may stop all of them at once"
+            message = f"requires only {required} of {total} pods to stay available: {effect}"
+            expect(budget, required >= quorum, message, path=path, value=value)
+
+
+@control(
     "APP-17",
     "The Ready replicas of every service are on at least two nodes",
     severity="high",
@@ -243,3 +169,53 @@ def test_ready_replicas_are_on_two_nodes(workloads: Workloads, expect: Expect) -
     for workload in workloads.replicated_nonzero():
         if workload.replicas >= 2 and workload.ready_pods:
             check_node_spread(workload, workload.ready_pods, expect)
+
+
+@control(
+    "APP-101",
+    "The application's container has a readiness probe",
+    severity="high",
+    reason="Without a readiness probe a container gets traffic as soon as its process starts, and keeps getting it "
+    "when it can't respond.",
+    remedy="Add a readinessProbe that succeeds only when the container can serve requests.",
+    set="conformance",
+)
+def test_readiness_probe(workloads: Workloads, expect: Expect) -> None:
+    """The first container that a Service targets must have a readinessProbe. APP-04 also looks at sidecars."""
+    for workload in workloads.replicated_nonzero():
+        for path, container in serving_containers(workload)[:1]:
+            message = f"container {container.name} has no readiness probe"
+            expect(workload, container.readiness_probe is not None, message, path=f"{path}.readinessProbe")
+
+
+@control(
+    "APP-102",
+    "The application's container has a liveness probe",
+    severity="medium",
+    reason="A process that hangs serves no requests until it is restarted.",
+    remedy="Add a livenessProbe that checks only the process itself, or that fails later than the readinessProbe.",
+    set="conformance",
+)
+def test_liveness_probe(workloads: Workloads, expect: Expect) -> None:
+    """The first container that a Service targets must have a livenessProbe. APP-05 also looks at its timing."""
+    for workload in workloads.replicated_nonzero():
+        for path, container in serving_containers(workload)[:1]:
+            message = f"container {container.name} has no liveness probe"
+            expect(workload, container.liveness_probe is not None, message, path=f"{path}.livenessProbe")
+
+
+@control(
+    "APP-103",
+    "Exactly one disruption budget selects the application's pods",
+    severity="high",
+    reason="Without a budget, a drain may evict all replicas at once. With two, the eviction API refuses to evict any.",
+    remedy="Let one PodDisruptionBudget (policy/v1) select the pods, with maxUnavailable 1.",
+    source="Kubernetes: Disruptions",
+    set="conformance",
+)
+def test_one_disruption_budget(workloads: Workloads, expect: Expect) -> None:
+    """The selectors of the budgets in the workload's namespace are compared with the labels of its pod template."""
+    for workload in workloads.replicated_nonzero():
+        names = sorted(budget.name for budget in workload.budgets)
+        message = f"the PodDisruptionBudgets that select its pods are: {', '.join(names) or 'none'}"
+        expect(workload, len(names) == 1, message, path="spec.template.metadata.labels", value=workload.pod_labels)

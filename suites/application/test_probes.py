@@ -5,10 +5,97 @@ from __future__ import annotations
 from evenkeel.audit import thresholds
 from evenkeel.audit.application import liveness as liveness_risks
 from evenkeel.audit.application import probes
-from evenkeel.audit.fixtures import Expect, Profile, Workloads, control
+from evenkeel.audit.fixtures import Expect, Profile, Workload, Workloads, control
 from evenkeel.kube.objects.pod import Container, PodSpec
+from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.kube.snapshot.views.ports import serving_containers
+from evenkeel.kube.snapshot.views.rollout import rollout_bounds
+from evenkeel.model.software import controllers
 from evenkeel.model.software.probe_checks import stray_probes
+
+
+@control(
+    "APP-04",
+    "Every serving container has a readiness probe",
+    severity="high",
+    for_services=True,
+    reason="Without a readiness probe a container gets traffic as soon as its process starts, and keeps getting it "
+    "when it can't respond.",
+    remedy="Add a readinessProbe that succeeds only when the container can serve requests. If that is a sidecar "
+    "for metrics, add the probe to the application instead: a failed exporter must not take the pod out of service.",
+)
+def test_serving_containers_have_readiness_probe(workloads: Workloads, expect: Expect) -> None:
+    """Every container or sidecar that a Service port targets must have a readinessProbe. If no container declares that
+    port, at least one container of the pod must have the probe. If no Service selects the pods, the containers that
+    declare a port are checked. Jobs are skipped, and DaemonSets are checked only if a Service selects their pods. A
+    missing probe is only advice if there is no Service, or if the workload has a single pod that an update stops first,
+    because no other pod could get the requests instead. It is also only advice on a sidecar if the first container has
+    the probe. At most one container of a workload fails the control.
+    """
+    for workload in workloads.all():
+        if workload.kind not in ("Job", "CronJob") and not workload.scaled_to_zero:
+            main = next(iter(workload.spec.containers or ()), None)
+            # A missing probe is only advice (`minor`) if the pod's first container has one. It is also only advice on
+            # every serving container after the first, so that at most one container fails the control.
+            only_advise = main is not None and main.readiness_probe is not None
+            for container_path, container in serving_containers(workload):
+                message = f"container {container.name} serves without a readiness probe"
+                has_probe = container.readiness_probe is not None
+                minor = not has_probe and (only_advise or not workload.services or _never_has_second_pod(workload))
+                expect(workload, has_probe, message, path=f"{container_path}.readinessProbe", minor=minor)
+                only_advise = True
+
+
+def _never_has_second_pod(workload: Workload) -> bool:
+    """Return whether the workload has one pod, has no autoscaler, and stops that pod first in an update."""
+    try:
+        bounds = rollout_bounds(workload)
+    except InvalidValueError:
+        return False  # APP-09 reports it
+    return bounds is not None and bounds.replicas == 1 and bounds.unavailable >= 1 and workload.autoscaler is None
+
+
+@control(
+    "APP-05",
+    "Every serving container has a liveness probe, slower than its readiness probe if both make the same check",
+    severity="medium",
+    for_services=True,
+    reason="A process that hangs serves no requests until it is restarted. A liveness probe that fails too soon "
+    "restarts containers that are only busy.",
+    remedy="Add a livenessProbe that checks only the process itself, or that fails later than the readinessProbe.",
+)
+def test_serving_containers_have_liveness_probe(workloads: Workloads, expect: Expect) -> None:
+    """Every container that APP-04 checks must have a livenessProbe. If it makes the same check as the readinessProbe
+    (the same handler, with port names resolved), its period x failureThreshold + timeout must be longer, so that an
+    overloaded container stops receiving traffic before it is restarted. Controllers, whose service account may watch
+    objects and modify some, are exempt from this comparison, because their work does not arrive as requests. A missing
+    probe is advice, because many programs exit when they fail. A shared check that fails too soon is advice too, unless
+    the workload has several replicas and the probe's path names readiness. Such an endpoint usually checks
+    dependencies, so all replicas would be restarted together.
+    """
+    for workload in workloads.long_running():
+        for container_path, container in serving_containers(workload):
+            path = f"{container_path}.livenessProbe"
+            name = f"container {container.name}"
+            liveness = container.liveness_probe
+            readiness = container.readiness_probe
+            if liveness is None:
+                expect(workload, False, f"{name} has no liveness probe", path=path, minor=True)
+            elif readiness is None or probes.probe_signature(liveness, container) != probes.probe_signature(
+                readiness, container
+            ):
+                expect(workload, True)
+            else:
+                liveness_s = probes.failure_detection_s(liveness)
+                readiness_s = probes.failure_detection_s(readiness)
+                detail = f"liveness fails after {liveness_s} s, readiness after {readiness_s} s"
+                message = (
+                    f"{name} uses the same check for liveness and readiness, "
+                    f"and is restarted no later than it is marked unready: {detail}"
+                )
+                acceptable = liveness_s > readiness_s or controllers.permissions(workload).is_controller
+                restarts_all = workload.effective_replicas > 1 and probes.checks_readiness(liveness)
+                expect(workload, acceptable, message, path=path, value=liveness_s, minor=not restarts_all)
 
 
 @control(

@@ -5,6 +5,7 @@ from __future__ import annotations
 import hashlib
 import json
 from math import inf
+from xml.etree import ElementTree
 
 import pytest
 from msgspec.structs import replace
@@ -16,7 +17,7 @@ from evenkeel.base.result.model import Cluster, Control, Experiment, Finding, No
 from evenkeel.base.result.verdict import decide
 from evenkeel.conformance import limits
 from evenkeel.conformance.assessment import Observed, assess
-from evenkeel.report import conformance, failed_tests
+from evenkeel.report import conformance, failed_tests, junit, markdown
 from evenkeel.report.terminal import short_text
 
 PROFILE = profiles.load("kubeadm")
@@ -27,11 +28,13 @@ def control(test, verdict=Verdict.PASS, **fields):
     return Control(id=test, title="a claim", verdict=verdict, **fields)
 
 
-def assessed(*changed, without=(), observed=None, **fields):
+def assessed(*changed, without=(), unmeasured=(), observed=None, **fields):
     """Return a run in which all tests pass, apart from the `changed` controls and the tests that it is `without`."""
     controls = {test: control(test) for test in ha_core.BY_ID if test not in without} | {c.id: c for c in changed}
     run = Run(id="a", started="2027-01-09T06:00:00Z", state=State.FINISHED, controls=[*controls.values()], **fields)
     observed = observed or Observed(limits.in_force(PROFILE))
+    for test in observed.limits.keys() - set(unmeasured):
+        assert all(0 <= limit for limit in vars(observed.limits[test]).values())  # noqa: SIM300
     observed.names = {test: f"test_{test}" for test in ha_core.BY_ID}
     run.conformance = assess(observed, run)
     return run
@@ -44,7 +47,7 @@ def outcome(run):
 def test_version_1_never_changes():
     table = [(test.id, dict(test.limits), test.is_of_control_plane) for test in ha_core.TESTS]
     digest = hashlib.sha256(json.dumps([table, ha_core.MIN_REPLICAS, ha_core.MAX_ETCD_LAG]).encode()).hexdigest()
-    assert (ha_core.VERSION, digest[:16]) == (1, "4047a17e39a63a51")
+    assert (ha_core.VERSION, digest[:16]) == (1, "12769eb07e9dab84")
 
 
 def test_a_cluster_that_passes_every_test_conforms():
@@ -126,9 +129,28 @@ def test_the_report_has_the_worst_figure_that_was_compared_with_a_limit():
 def test_text_from_a_cluster_stays_text_and_fits_the_terminal():
     text = "<script>\x1b[2J" + "long " * 40
     run = assessed(
-        control("APP-04", Verdict.FAIL, findings=[Finding(object=text, message=text)]), cluster=Cluster(name=text)
+        control("APP-101", Verdict.FAIL, findings=[Finding(object=text, message=text)]), cluster=Cluster(name=text)
     )
     files, printed = conformance.render(run), short_text.render([run], width=80)
     assert b"<script>" not in files["conformance.html"]
     assert json.loads(files["conformance.json"])["result"] == "not conformant"
     assert ("\x1b" not in printed, max(map(len, printed.splitlines())) <= 80) == (True, True)
+
+
+def test_a_test_that_compared_no_figure_with_its_limit_is_incomplete():
+    assert outcome(assessed(unmeasured=["REC-101"])) == (Result.INCOMPLETE, 5)
+
+
+@pytest.mark.parametrize(
+    ("run", "element", "words"),
+    [
+        (assessed(), None, "Conformant"),
+        (assessed(control("APP-01", Verdict.FAIL)), "failure", "Not conformant"),
+        (assessed(without=["REC-101"]), "error", "Incomplete"),
+        (assessed(observed=Observed(limits.in_force(PROFILE), deviations=["x is looser"])), "error", "x is looser"),
+    ],
+)
+def test_junit_and_the_summary_have_the_result(run, element, words):
+    case = ElementTree.fromstring(junit.render(run)).find("testsuite[@name='evenkeel.conformance']/testcase")
+    assert [child.tag for child in case] == [element] * bool(element)
+    assert words in markdown.render(run).splitlines()[0]

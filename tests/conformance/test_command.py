@@ -43,6 +43,7 @@ def test_without_permission_it_only_reads_and_lists_what_is_left(tmp_path, comma
     [
         (["--manifests=."], "", "leave out --manifests"),
         (["--allow-disruption"], "", "disruption is not permitted in this context"),
+        (["--app=reference/typo"], "", "--app reference/typo: it does not exist"),
         ([], "conformance: {REC-101: {outage: 1}}", "REC-101.outage_s"),
     ],
 )
@@ -65,6 +66,6 @@ def test_a_fixture_of_the_project_makes_the_result_not_the_cores(tmp_path):
         "import pytest, mine\npytest_sessionstart = pytest.hookimpl(trylast=True)(mine.pytest_sessionstart)\n"
     )
     with FakeApi() as api:
-        run(api, tmp_path, "--app=reference/web", "--controls=APP-01")
+        run(api, tmp_path, "--allow-disruption", "--context=fake", "--controls=APP-01")
     deviations = json.loads((tmp_path / "run/conformance.json").read_text())["deviations"]
     assert deviations == ["mine.py replaces the fixture application"]

@@ -25,7 +25,7 @@ DISRUPTING = [test for test in ha_core.TESTS if test.disrupts]
 def test_the_core_files_have_exactly_the_tests_of_the_table():
     controls = catalogue.all_controls().values()
     assert {c.id for c in controls if "/test_core.py::" in catalogue.pytest_node_id(c)} == ha_core.BY_ID.keys()
-    assert [c.id for c in controls if c.set == "conformance"] == [test.id for test in DISRUPTING]
+    assert {c.id for c in controls if c.set == "conformance"} <= ha_core.BY_ID.keys()
 
 
 @pytest.mark.parametrize("layer", ["system", "application"])

@@ -58,13 +58,13 @@ def test_the_lab_conforms(lab: Lab, tmp_path: Path) -> None:
 
 def test_an_application_of_the_user_conforms_if_it_is_sound(lab: Lab, tmp_path: Path) -> None:
     outcome = run_core(lab, tmp_path, "--app=reference/web", "--controls=APP,REC-101,REC-103")
-    assert outcome.not_passed.keys().isdisjoint({"APP-01", "APP-04", "APP-13", "APP-17", "REC-101", "REC-103"})
+    assert outcome.not_passed.keys().isdisjoint({"APP-01", "APP-101", "APP-13", "APP-17", "REC-101", "REC-103"})
     assert outcome[:2] == (5, "incomplete")
 
 
 def test_a_reference_application_without_a_readiness_probe(lab: Lab, tmp_path: Path) -> None:
     """The lab's Prometheus knows a pod's readiness only from that probe."""
-    expected = {"APP-04": "failed"} | dict.fromkeys((*FAULTS, *LOAD), "incomplete")
+    expected = {"APP-101": "failed"} | dict.fromkeys((*FAULTS, *LOAD), "incomplete")
     assert run_core(lab, tmp_path, broken="no-readiness-probe") == (1, "not conformant", expected)
 
 

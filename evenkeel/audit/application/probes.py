@@ -46,14 +46,6 @@ def probe_signature(probe: Probe, container: Container) -> tuple[object, ...]:
     )
 
 
-def shares_liveness_check(container: Container) -> bool:
-    """Return whether the container's liveness and readiness probes make the same check, whatever their timing."""
-    liveness, readiness = container.liveness_probe, container.readiness_probe
-    if liveness is None or readiness is None:
-        return False
-    return probe_signature(liveness, container) == probe_signature(readiness, container)
-
-
 def checks_readiness(probe: Probe) -> bool:
     """Return whether the probe requests a path that by convention also fails when a dependency does."""
     return probe.http_get is not None and _READINESS_PATH.search(probe.http_get.path) is not None

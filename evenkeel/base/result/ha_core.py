@@ -36,12 +36,13 @@ class CoreTest(NamedTuple):
 
 TESTS = (
     CoreTest("APP-01", Group.APPLICATION, f"It has at least {MIN_REPLICAS} replicas"),
-    CoreTest("APP-04", Group.APPLICATION, "Each serving container has a readiness probe"),
-    CoreTest("APP-05", Group.APPLICATION, "Each serving container has a liveness probe"),
     CoreTest("APP-09", Group.APPLICATION, "A rolling update keeps at least 1 pod serving"),
-    CoreTest("APP-12", Group.APPLICATION, "It has a disruption budget"),
-    CoreTest("APP-13", Group.APPLICATION, "The budget allows at least 1 eviction"),
+    CoreTest("APP-13", Group.APPLICATION, "Its disruption budget allows at least 1 eviction"),
+    CoreTest("APP-14", Group.APPLICATION, "Its disruption budget keeps at least 1 pod"),
     CoreTest("APP-17", Group.APPLICATION, "Its Ready pods are on at least 2 nodes"),
+    CoreTest("APP-101", Group.APPLICATION, "Its first serving container has a readiness probe"),
+    CoreTest("APP-102", Group.APPLICATION, "Its first serving container has a liveness probe"),
+    CoreTest("APP-103", Group.APPLICATION, "Exactly 1 disruption budget selects its pods"),
     CoreTest("SYS-01", Group.CLUSTER, "At least 3 control-plane nodes are Ready", is_of_control_plane=True),
     CoreTest("SYS-02", Group.CLUSTER, "Each control-plane node runs every component", is_of_control_plane=True),
     CoreTest("SYS-05", Group.CLUSTER, "Controller-manager and scheduler elect a leader", is_of_control_plane=True),

@@ -1,0 +1,30 @@
+objects:
+- apiVersion: apps/v1
+  kind: Deployment
+  metadata: {name: web, namespace: shop}
+  spec:
+    replicas: 2
+    selector: {matchLabels: {app: web}}
+    template:
+      metadata: {labels: {app: web}}
+      spec:
+        containers:
+        - {name: logs, image: logs}
+        - {name: web, image: web, ports: [{containerPort: 80}], readinessProbe: {tcpSocket: {port: 80}}}
+        - {name: exporter, image: exporter, ports: [{containerPort: 9113}]}
+- apiVersion: v1
+  kind: Service
+  metadata: {name: web, namespace: shop}
+  spec:
+    selector: {app: web}
+    ports: [{name: http, port: 80}, {name: metrics, port: 9113}]
+
+cases:
+  passes-sidecars-need-none: {}
+
+  fails-only-the-sidecars-have-one:
+    change:
+      Deployment shop/web spec.template.spec.containers[0].readinessProbe: {exec: {command: ["true"]}}
+      Deployment shop/web spec.template.spec.containers[1].readinessProbe: null
+      Deployment shop/web spec.template.spec.containers[2].readinessProbe: {tcpSocket: {port: 9113}}
+    finds: Deployment shop/web containers[1].readinessProbe
