@@ -10,7 +10,6 @@ from evenkeel.base.profile import Profile
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.snapshot.admission_policies import Addition, policy_that_may_add
 from evenkeel.kube.snapshot.views.workloads import Workload
-from evenkeel.model.simulation.elections import find_election
 
 
 def check_replicas(workload: Workload, profile: Profile, expect: Expect) -> None:
@@ -42,12 +41,3 @@ def check_disruption_budget(workload: Workload, expect: Expect) -> None:
         return
     message = "no PodDisruptionBudget selects its pods"
     expect(workload, workload.budgets, message, path="spec.template.metadata.labels", value=workload.pod_labels)
-
-
-def pods_to_keep(workloads: Sequence[Workload]) -> int:
-    """Return how many pods a budget must keep: the quorum if it selects one workload that has one, and otherwise 1.
-
-    A quorum that needs all members is ignored, because a budget that kept them all would block every drain.
-    """
-    election = find_election(workloads[0]) if len(workloads) == 1 else None
-    return election.quorum if election is not None and election.quorum < election.members else 1

@@ -11,6 +11,8 @@ from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.rest import Rest, RestError, resource_path
 
+ADVICE = "name one Deployment as NAMESPACE/NAME, or leave out --app"
+
 
 def find(cluster: Cluster, name: str) -> Application:
     """Raises `pytest.UsageError` unless `name` is one Deployment with a Service."""
@@ -18,14 +20,18 @@ def find(cluster: Cluster, name: str) -> Application:
         return _find(Rest.for_cluster(cluster), name, cluster.confined_to)
     except (ClusterError, ValueError) as error:
         is_missing = isinstance(error, RestError) and error.status == 404
-        reason = "it does not exist; name a Deployment as NAMESPACE/NAME" if is_missing else error
+        reason = f"there is no such Deployment; {ADVICE}" if is_missing else error
         raise pytest.UsageError(f"--app {name}: {reason}") from error
 
 
 def _find(rest: Rest, name: str, namespace: str) -> Application:
-    named = [each for app in workloads.parse(name, namespace) for each in workloads.workloads_of(rest, app)]
+    try:
+        parsed = workloads.parse(name, namespace)
+    except ValueError:
+        raise ValueError(ADVICE) from None
+    named = [each for app in parsed for each in workloads.workloads_of(rest, app)]
     if [app.kind for app in named] != [DEPLOYMENT]:
-        raise ValueError("the core tests one Deployment; name one, or leave out --app")
+        raise ValueError(ADVICE)
     app = named[0]
     template = workloads.workload(rest, app).spec.template
     services = rest.items(resource_path("services", app.namespace), Service)

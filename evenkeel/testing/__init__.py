@@ -49,7 +49,6 @@ __all__ = [
     "NotApplicable",
     "Outcome",
     "Pod",
-    "PodDisruptionBudget",
     "PodSelector",
     "Probes",
     "Profile",
@@ -61,6 +60,7 @@ __all__ = [
     "Workloads",
     "Writes",
     "all_pods",
+    "application_containers",
     "check_disruption_budget",
     "check_node_spread",
     "check_ready_pods",
@@ -68,12 +68,10 @@ __all__ = [
     "control",
     "eventually",
     "one_pod",
-    "pods_to_keep",
     "replica_advice",
     "responsible_control",
     "rollout_bounds",
     "second_replica_risk",
-    "serving_containers",
 ]
 
 MODULES = {
@@ -104,7 +102,6 @@ MODULES = {
     "Container": "evenkeel.kube.objects.pod",
     "Pod": "evenkeel.kube.objects.pod",
     "Node": "evenkeel.kube.objects.cluster",
-    "PodDisruptionBudget": "evenkeel.kube.objects.policy",
     "Snapshot": "evenkeel.kube.snapshot.snapshot",
     "Profile": "evenkeel.base.profile",
     "Services": "evenkeel.kube.snapshot.views.services",
@@ -117,8 +114,7 @@ MODULES = {
     "check_ready_pods": "evenkeel.audit.redundancy",
     "check_node_spread": "evenkeel.audit.redundancy",
     "check_disruption_budget": "evenkeel.audit.redundancy",
-    "pods_to_keep": "evenkeel.audit.redundancy",
-    "serving_containers": "evenkeel.kube.snapshot.views.ports",
+    "application_containers": "evenkeel.kube.snapshot.views.ports",
     "rollout_bounds": "evenkeel.kube.snapshot.views.rollout",
     "InvalidValueError": "evenkeel.kube.quantities",
     "responsible_control": "evenkeel.model.software.singletons",
@@ -133,13 +129,12 @@ The modules are imported on first use, because enabling the plugin must not impo
 if TYPE_CHECKING:
     from evenkeel.audit.control import control
     from evenkeel.audit.expect import Expect, NotApplicable
-    from evenkeel.audit.redundancy import check_disruption_budget, check_node_spread, check_ready_pods, pods_to_keep
+    from evenkeel.audit.redundancy import check_disruption_budget, check_node_spread, check_ready_pods
     from evenkeel.audit.system.etcd import Etcd
     from evenkeel.base.profile import Profile
     from evenkeel.chaos.clients.data.store import DataStore
     from evenkeel.kube.objects.cluster import Node
     from evenkeel.kube.objects.pod import Container, Pod
-    from evenkeel.kube.objects.policy import PodDisruptionBudget
     from evenkeel.kube.quantities import InvalidValueError
     from evenkeel.kube.snapshot.snapshot import Snapshot
     from evenkeel.kube.snapshot.views.budgets import Budgets
@@ -147,7 +142,7 @@ if TYPE_CHECKING:
     from evenkeel.kube.snapshot.views.control_plane import ControlPlane
     from evenkeel.kube.snapshot.views.leases import Leases
     from evenkeel.kube.snapshot.views.nodes import Nodes
-    from evenkeel.kube.snapshot.views.ports import serving_containers
+    from evenkeel.kube.snapshot.views.ports import application_containers
     from evenkeel.kube.snapshot.views.rollout import rollout_bounds
     from evenkeel.kube.snapshot.views.services import Services
     from evenkeel.kube.snapshot.views.workloads import Workload, Workloads

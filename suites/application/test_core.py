@@ -6,17 +6,15 @@ from evenkeel.testing import (
     Budgets,
     Expect,
     InvalidValueError,
-    PodDisruptionBudget,
     Profile,
     Workloads,
+    application_containers,
     check_node_spread,
     control,
-    pods_to_keep,
     replica_advice,
     responsible_control,
     rollout_bounds,
     second_replica_risk,
-    serving_containers,
 )
 
 
@@ -120,39 +118,6 @@ def test_pdb_allows_a_drain(budgets: Budgets, expect: Expect) -> None:
 
 
 @control(
-    "APP-14",
-    "Every disruption budget keeps at least one pod, or a quorum",
-    severity="medium",
-    reason="A budget that allows the eviction of all pods protects nothing: one drain may stop the whole service.",
-    remedy="Use maxUnavailable 1 (or minAvailable of at least 1) instead of 100 %, 0, or more than there are pods.",
-    source="Kubernetes: Specifying a Disruption Budget",
-)
-def test_pdb_keeps_at_least_one_pod(budgets: Budgets, expect: Expect) -> None:
-    """The budget must keep at least one of the minimum replicas of all selected workloads, with percentages rounded up.
-    For pods without a known owner, status.desiredHealthy of a live cluster is used. A budget without minAvailable and
-    maxUnavailable keeps no pod. Single pods are skipped, because a budget could only keep them by blocking the drain
-    (APP-01 reports them). A budget for the members of a known quorum must keep that quorum, because several nodes may
-    be drained at once.
-    """
-    for budget in budgets.list_objects(PodDisruptionBudget):
-        try:
-            required_and_total = budgets.required_and_total(budget)
-        except InvalidValueError:
-            continue  # APP-13 reports it
-        if required_and_total is not None:
-            path = "spec.minAvailable"
-            value = budget.spec.min_available
-            if budget.spec.max_unavailable is not None:
-                path = "spec.maxUnavailable"
-                value = budget.spec.max_unavailable
-            required, total = required_and_total
-            quorum = pods_to_keep(budgets.workloads(budget))
-            effect = f"their quorum is {quorum}" if required else "a drain may stop all of them at once"
-            message = f"requires only {required} of {total} pods to stay available: {effect}"
-            expect(budget, required >= quorum, message, path=path, value=value)
-
-
-@control(
     "APP-17",
     "The Ready replicas of every service are on at least two nodes",
     severity="high",
@@ -173,7 +138,7 @@ def test_ready_replicas_are_on_two_nodes(workloads: Workloads, expect: Expect) -
 
 @control(
     "APP-101",
-    "The application's container has a readiness probe",
+    "The application's containers have a readiness probe",
     severity="high",
     reason="Without a readiness probe a container gets traffic as soon as its process starts, and keeps getting it "
     "when it can't respond.",
@@ -181,41 +146,55 @@ def test_ready_replicas_are_on_two_nodes(workloads: Workloads, expect: Expect) -
     set="conformance",
 )
 def test_readiness_probe(workloads: Workloads, expect: Expect) -> None:
-    """The first container that a Service targets must have a readinessProbe. APP-04 also looks at sidecars."""
+    """The container behind the Service's first port must have a readinessProbe. So must those behind further ports,
+    unless a port's name or its container's image shows that it serves metrics.
+    """
     for workload in workloads.replicated_nonzero():
-        for path, container in serving_containers(workload)[:1]:
+        for path, container in application_containers(workload):
             message = f"container {container.name} has no readiness probe"
             expect(workload, container.readiness_probe is not None, message, path=f"{path}.readinessProbe")
 
 
 @control(
     "APP-102",
-    "The application's container has a liveness probe",
+    "The application's containers have a liveness probe",
     severity="medium",
     reason="A process that hangs serves no requests until it is restarted.",
     remedy="Add a livenessProbe that checks only the process itself, or that fails later than the readinessProbe.",
     set="conformance",
 )
 def test_liveness_probe(workloads: Workloads, expect: Expect) -> None:
-    """The first container that a Service targets must have a livenessProbe. APP-05 also looks at its timing."""
+    """Every container that APP-101 checks must have a livenessProbe. APP-05 also looks at its timing."""
     for workload in workloads.replicated_nonzero():
-        for path, container in serving_containers(workload)[:1]:
+        for path, container in application_containers(workload):
             message = f"container {container.name} has no liveness probe"
             expect(workload, container.liveness_probe is not None, message, path=f"{path}.livenessProbe")
 
 
 @control(
     "APP-103",
-    "Exactly one disruption budget selects the application's pods",
+    "Exactly one disruption budget selects the application's pods, and keeps at least one of them",
     severity="high",
     reason="Without a budget, a drain may evict all replicas at once. With two, the eviction API refuses to evict any.",
     remedy="Let one PodDisruptionBudget (policy/v1) select the pods, with maxUnavailable 1.",
     source="Kubernetes: Disruptions",
     set="conformance",
 )
-def test_one_disruption_budget(workloads: Workloads, expect: Expect) -> None:
-    """The selectors of the budgets in the workload's namespace are compared with the labels of its pod template."""
+def test_one_disruption_budget(workloads: Workloads, budgets: Budgets, expect: Expect) -> None:
+    """One budget in the workload's namespace must select the labels of its pod template. It must allow fewer evictions
+    than the workload has replicas, because all of them may hit this workload even if the budget also selects others.
+    """
     for workload in workloads.replicated_nonzero():
         names = sorted(budget.name for budget in workload.budgets)
         message = f"the PodDisruptionBudgets that select its pods are: {', '.join(names) or 'none'}"
-        expect(workload, len(names) == 1, message, path="spec.template.metadata.labels", value=workload.pod_labels)
+        if not expect(workload, len(names) == 1, message, path="spec.template.metadata.labels"):
+            continue
+        try:
+            required_and_total = budgets.required_and_total(workload.budgets[0])
+        except InvalidValueError as error:
+            expect(workload, False, f"PodDisruptionBudget {names[0]}: {error}")
+            continue
+        if required_and_total is not None:  # APP-01 reports a single pod
+            evictions = required_and_total[1] - required_and_total[0]
+            message = f"PodDisruptionBudget {names[0]} allows {evictions} evictions, which may hit all of its pods"
+            expect(workload, evictions < workload.effective_replicas, message)

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 import msgspec
 
 from evenkeel.audit import redundancy
 from evenkeel.audit.fixtures import Budgets, Expect, Profile, Snapshot, Workloads, control
 from evenkeel.kube.objects.policy import PodDisruptionBudget
+from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.kube.snapshot.unread import POD_SOURCES
 from evenkeel.kube.snapshot.views.operators import possible_owner
+from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.model.scheduling.spread import is_kept_on_one_node
+from evenkeel.model.simulation.elections import find_election
 
 
 @control(
@@ -30,6 +35,48 @@ def test_replicated_workloads_have_a_pdb(workloads: Workloads, expect: Expect) -
     for workload in workloads.replicated_nonzero():
         if workload.effective_replicas >= 2 and not is_kept_on_one_node(workload):
             redundancy.check_disruption_budget(workload, expect)
+
+
+@control(
+    "APP-14",
+    "Every disruption budget keeps at least one pod, or a quorum",
+    severity="medium",
+    reason="A budget that allows the eviction of all pods protects nothing: one drain may stop the whole service.",
+    remedy="Use maxUnavailable 1 (or minAvailable of at least 1) instead of 100 %, 0, or more than there are pods.",
+    source="Kubernetes: Specifying a Disruption Budget",
+)
+def test_pdb_keeps_at_least_one_pod(budgets: Budgets, expect: Expect) -> None:
+    """The budget must keep at least one of the minimum replicas of all selected workloads, with percentages rounded up.
+    For pods without a known owner, status.desiredHealthy of a live cluster is used. A budget without minAvailable and
+    maxUnavailable keeps no pod. Single pods are skipped, because a budget could only keep them by blocking the drain
+    (APP-01 reports them). A budget for the members of a known quorum must keep that quorum, because several nodes may
+    be drained at once.
+    """
+    for budget in budgets.list_objects(PodDisruptionBudget):
+        try:
+            required_and_total = budgets.required_and_total(budget)
+        except InvalidValueError:
+            continue  # APP-13 reports it
+        if required_and_total is not None:
+            path = "spec.minAvailable"
+            value = budget.spec.min_available
+            if budget.spec.max_unavailable is not None:
+                path = "spec.maxUnavailable"
+                value = budget.spec.max_unavailable
+            required, total = required_and_total
+            quorum = _quorum(budgets.workloads(budget))
+            effect = f"their quorum is {quorum}" if required else "a drain may stop all of them at once"
+            message = f"requires only {required} of {total} pods to stay available: {effect}"
+            expect(budget, required >= quorum, message, path=path, value=value)
+
+
+def _quorum(workloads: Sequence[Workload]) -> int:
+    """Return how many pods a budget must keep: the quorum if it selects one workload that has one, and otherwise 1.
+
+    A quorum that needs all members is ignored, because a budget that kept them all would block every drain.
+    """
+    election = find_election(workloads[0]) if len(workloads) == 1 else None
+    return election.quorum if election is not None and election.quorum < election.members else 1
 
 
 @control(

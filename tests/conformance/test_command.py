@@ -43,7 +43,7 @@ def test_without_permission_it_only_reads_and_lists_what_is_left(tmp_path, comma
     [
         (["--manifests=."], "", "leave out --manifests"),
         (["--allow-disruption"], "", "disruption is not permitted in this context"),
-        (["--app=reference/typo"], "", "--app reference/typo: it does not exist"),
+        (["--app=reference/typo"], "", "--app reference/typo: there is no such Deployment"),
         ([], "conformance: {REC-101: {outage: 1}}", "REC-101.outage_s"),
     ],
 )

@@ -69,6 +69,18 @@ def serving_containers(workload: Workload) -> ContainersWithPaths:
     return [entry for entry in _own_containers(workload) if entry[1].ports] if workload.replicated else []
 
 
+def application_containers(workload: Workload) -> ContainersWithPaths:
+    """Return the container behind the first port of the workload's Services, and those behind its further ports.
+
+    A further port is left out if it seems to serve metrics. A Service with the workload's name comes first.
+    """
+    services = sorted(workload.services, key=lambda service: (service.name != workload.name, service.name))
+    ports = [port for service in services for port in service.spec.ports or ()]
+    others = [port for port in ports[1:] if not is_metrics_port(port, workload.containers)]
+    found = [entry for port in (*ports[:1], *others) for entry in containers_behind(workload, [port])]
+    return list(dict(found).items())
+
+
 def containers_behind(workload: Workload, ports: Sequence[ServicePort]) -> ContainersWithPaths:
     """Return the containers that these Service ports target, or the likeliest one if none declares such a port."""
     containers = _own_containers(workload)
@@ -90,7 +102,7 @@ def _own_containers(workload: Workload) -> ContainersWithPaths:
 def is_metrics_port(port: ServicePort, containers: ContainersWithPaths) -> bool:
     """Return whether a Service port seems to serve metrics, by its name or by the container that it targets.
 
-    This is a guess. It may choose between remedies, but must not exempt anything from a check.
+    This is a guess. It may choose between remedies or containers, but must not exempt a workload from a check.
     """
     if is_metrics_port_name(port.name):
         return True

@@ -9,9 +9,9 @@ objects:
       metadata: {labels: {app: web}}
       spec:
         containers:
-        - {name: logs, image: logs}
-        - {name: web, image: web, ports: [{containerPort: 80}], livenessProbe: {tcpSocket: {port: 80}}}
         - {name: exporter, image: exporter, ports: [{containerPort: 9113}]}
+        - {name: web, image: web, ports: [{containerPort: 80}], livenessProbe: {tcpSocket: {port: 80}}}
+        - {name: logs, image: logs}
 - apiVersion: v1
   kind: Service
   metadata: {name: web, namespace: shop}
@@ -24,7 +24,7 @@ cases:
 
   fails-only-the-sidecars-have-one:
     change:
-      Deployment shop/web spec.template.spec.containers[0].livenessProbe: {exec: {command: ["true"]}}
+      Deployment shop/web spec.template.spec.containers[2].livenessProbe: {exec: {command: ["true"]}}
       Deployment shop/web spec.template.spec.containers[1].livenessProbe: null
-      Deployment shop/web spec.template.spec.containers[2].livenessProbe: {tcpSocket: {port: 9113}}
+      Deployment shop/web spec.template.spec.containers[0].livenessProbe: {tcpSocket: {port: 9113}}
     finds: Deployment shop/web containers[1].livenessProbe
