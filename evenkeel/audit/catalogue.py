@@ -54,7 +54,7 @@ def _controls_in(directory: Path) -> dict[str, Control]:
 
 
 def pytest_node_id(control: Control) -> str:
-    """Return where a control is defined, such as `suites/application/test_replicas.py::test_two_replicas`."""
+    """Return where a control is defined, such as `suites/application/test_core.py::test_two_replicas`."""
     file = Path(inspect.unwrap(control.function).__code__.co_filename)
     path = file.relative_to(content.ROOT) if file.is_relative_to(content.ROOT) else file
     return f"{path.as_posix()}::{control.function.__name__}"

@@ -88,7 +88,7 @@ def test_k_selects_controls_by_id_although_a_deselected_one_has_a_waiver(project
 def test_the_projects_file_pattern_does_not_hide_the_built_in_controls(project: Path) -> None:
     (project / "pytest.ini").write_text("[pytest]\npython_files = *_check.py\n")
     result = run(project, "pytest", "--evenkeel", "--collect-only", "-q", "-k", "APP-01")
-    assert "test_replicas.py::test_two_replicas" in result.stdout
+    assert "test_core.py::test_two_replicas" in result.stdout
 
 
 def test_the_guide_shows_the_example() -> None:

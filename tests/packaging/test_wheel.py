@@ -110,7 +110,7 @@ def test_installed_command_audits_manifests_and_writes_reports(program: Path, pr
     ("arguments", "expected"),
     [
         ("--version", "evenkeel 0."),
-        ("explain APP-01", "suites/application/test_replicas.py::test_two_replicas"),
+        ("explain APP-01", "suites/application/test_core.py::test_two_replicas"),
         ("explain controls", "REC-01"),
         ("explain faults", "pod-kill"),
         ("explain load", "autoscaling"),

@@ -25,6 +25,8 @@ from tests.chaos.shipped_files import FILES, quick_copy
 
 pytestmark = pytest.mark.integration(waits=True)
 
+REPLICAS_ARE_READY = {"application-replicas-are-running": True, "application-replicas-are-ready": True}
+
 
 ROOT = Path(__file__).resolve().parents[3]
 CHAOS = Path(sys.executable).with_name("chaos")
@@ -163,7 +165,7 @@ def test_the_hypothesis_probes_the_cluster_of_the_fault_and_not_the_current_cont
         code, output = chaos_run(**variables).end()
         assert code == 0, output
         for moment in ("before", "after"):
-            assert probe_results(tmp_path, moment) == {"application-replicas-are-running": True}
+            assert probe_results(tmp_path, moment) == REPLICAS_ARE_READY
         assert "s3cr3t" not in (tmp_path / "journal.json").read_text()
 
         code, output = chaos_run(**variables, EVENKEEL_CONTEXT="misspelled").end()
@@ -196,10 +198,12 @@ def test_the_hypothesis_follows_a_stateful_set_and_omits_nodes_when_confined(
         "spec": {"replicas": 1, "selector": {"matchLabels": {"app": "db"}}, "template": TEMPLATE},
     }
     api.objects["/api/v1/namespaces/shop"] = {"metadata": {"name": "shop"}}
-    api.objects["/api/v1/namespaces/shop/pods/db-0"] = pod("shop", "db-0", "worker-1")
+    member = api.objects["/api/v1/namespaces/shop/pods/db-0"] = pod("shop", "db-0", "worker-1")
+    owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "controller": True}
+    member["metadata"]["ownerReferences"] = [owner]
     _, output = chaos_run("node-drain", EVENKEEL_APP="statefulset/shop/db", EVENKEEL_NAMESPACE="shop").end()
     assert "Steady state hypothesis is met" in output, output
-    assert probe_results(tmp_path, "before") == {"application-replicas-are-running": True}
+    assert probe_results(tmp_path, "before") == REPLICAS_ARE_READY
     assert ("GET", PODS) not in api.requests
 
 
