@@ -199,7 +199,7 @@ def test_the_hypothesis_follows_a_stateful_set_and_omits_nodes_when_confined(
     }
     api.objects["/api/v1/namespaces/shop"] = {"metadata": {"name": "shop"}}
     member = api.objects["/api/v1/namespaces/shop/pods/db-0"] = pod("shop", "db-0", "worker-1")
-    owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "controller": True}
+    owner = {"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": "db", "controller": True}
     member["metadata"]["ownerReferences"] = [owner]
     _, output = chaos_run("node-drain", EVENKEEL_APP="statefulset/shop/db", EVENKEEL_NAMESPACE="shop").end()
     assert "Steady state hypothesis is met" in output, output
