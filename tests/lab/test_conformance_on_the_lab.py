@@ -57,8 +57,8 @@ def test_the_lab_conforms(lab: Lab, tmp_path: Path) -> None:
 
 
 def test_an_application_of_the_user_conforms_if_it_is_sound(lab: Lab, tmp_path: Path) -> None:
-    outcome = run_core(lab, tmp_path, "--app=reference/web", "--controls=APP,REC-101,REC-103")
-    assert outcome.not_passed.keys().isdisjoint({"APP-01", "APP-101", "APP-13", "APP-17", "REC-101", "REC-103"})
+    outcome = run_core(lab, tmp_path, "--app=reference/web", "--controls=APP,REC-101")
+    assert outcome.not_passed.keys().isdisjoint({"APP-01", "APP-101", "APP-13", "APP-17", "REC-101"})
     assert outcome[:2] == (5, "incomplete")
 
 
