@@ -94,7 +94,10 @@ def _status(test: CoreTest, observed: Observed, run: Run) -> tuple[Status, str]:
             return Status.FAILED if fault.verdict is Verdict.FAIL else Status.INCOMPLETE, fault.reason
     for name, limit in vars(observed.limits[test.id]).items():
         if limit.measured is None:
-            return Status.INCOMPLETE, f"the test did not compare {name} with the core's limit"
+            return (
+                Status.INCOMPLETE,
+                f"{name} was never compared with its limit; undo any change to the test or its fixtures",
+            )
     return Status.PASSED, ""
 
 

@@ -60,11 +60,11 @@ __all__ = [
     "Workloads",
     "Writes",
     "all_pods",
-    "application_containers",
     "check_disruption_budget",
     "check_node_spread",
     "check_ready_pods",
     "consistently",
+    "containers_by_port",
     "control",
     "eventually",
     "one_pod",
@@ -114,7 +114,7 @@ MODULES = {
     "check_ready_pods": "evenkeel.audit.redundancy",
     "check_node_spread": "evenkeel.audit.redundancy",
     "check_disruption_budget": "evenkeel.audit.redundancy",
-    "application_containers": "evenkeel.kube.snapshot.views.ports",
+    "containers_by_port": "evenkeel.kube.snapshot.views.ports",
     "rollout_bounds": "evenkeel.kube.snapshot.views.rollout",
     "InvalidValueError": "evenkeel.kube.quantities",
     "responsible_control": "evenkeel.model.software.singletons",
@@ -142,7 +142,7 @@ if TYPE_CHECKING:
     from evenkeel.kube.snapshot.views.control_plane import ControlPlane
     from evenkeel.kube.snapshot.views.leases import Leases
     from evenkeel.kube.snapshot.views.nodes import Nodes
-    from evenkeel.kube.snapshot.views.ports import application_containers
+    from evenkeel.kube.snapshot.views.ports import containers_by_port
     from evenkeel.kube.snapshot.views.rollout import rollout_bounds
     from evenkeel.kube.snapshot.views.services import Services
     from evenkeel.kube.snapshot.views.workloads import Workload, Workloads

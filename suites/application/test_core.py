@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from evenkeel.testing import (
     Budgets,
+    Container,
     Expect,
     InvalidValueError,
     Profile,
+    Workload,
     Workloads,
-    application_containers,
     check_node_spread,
+    containers_by_port,
     control,
     replica_advice,
     responsible_control,
@@ -146,13 +150,11 @@ def test_ready_replicas_are_on_two_nodes(workloads: Workloads, expect: Expect) -
     set="conformance",
 )
 def test_readiness_probe(workloads: Workloads, expect: Expect) -> None:
-    """The container behind the Service's first port must have a readinessProbe. So must those behind further ports,
-    unless a port's name or its container's image shows that it serves metrics.
+    """The container behind the Service's first port must have a readinessProbe. So must those behind further ports that
+    don't look like metrics. If it is not known which container serves a port, all of them must have one.
     """
     for workload in workloads.replicated_nonzero():
-        for path, container in application_containers(workload):
-            message = f"container {container.name} has no readiness probe"
-            expect(workload, container.readiness_probe is not None, message, path=f"{path}.readinessProbe")
+        _check_probe(workload, "readinessProbe", lambda container: container.readiness_probe, expect)
 
 
 @control(
@@ -166,9 +168,20 @@ def test_readiness_probe(workloads: Workloads, expect: Expect) -> None:
 def test_liveness_probe(workloads: Workloads, expect: Expect) -> None:
     """Every container that APP-101 checks must have a livenessProbe. APP-05 also looks at its timing."""
     for workload in workloads.replicated_nonzero():
-        for path, container in application_containers(workload):
-            message = f"container {container.name} has no liveness probe"
-            expect(workload, container.liveness_probe is not None, message, path=f"{path}.livenessProbe")
+        _check_probe(workload, "livenessProbe", lambda container: container.liveness_probe, expect)
+
+
+def _check_probe(workload: Workload, field: str, probe_of: Callable[[Container], object], expect: Expect) -> None:
+    for port, containers in containers_by_port(workload).items():
+        without = [(path, container) for path, container in containers if probe_of(container) is None]
+        if not without:
+            expect(workload, True)
+        elif len(without) < len(containers):
+            expect.uncertain(workload, f"it is not known which container serves port {port}; add it to its `ports`")
+        else:
+            path, container = without[0]
+            message = f"port {port} is served without a {field}: container {container.name} has none"
+            expect(workload, False, message, path=f"{path}.{field}")
 
 
 @control(
@@ -186,7 +199,8 @@ def test_one_disruption_budget(workloads: Workloads, budgets: Budgets, expect: E
     """
     for workload in workloads.replicated_nonzero():
         names = sorted(budget.name for budget in workload.budgets)
-        message = f"the PodDisruptionBudgets that select its pods are: {', '.join(names) or 'none'}"
+        message = f"{len(names)} PodDisruptionBudgets select its pods, so none can be evicted: {', '.join(names)}"
+        message = message if names else "no PodDisruptionBudget selects its pods"
         if not expect(workload, len(names) == 1, message, path="spec.template.metadata.labels"):
             continue
         try:

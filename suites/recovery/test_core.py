@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from evenkeel.testing import Chaos, ControlPlane, control, eventually
+from evenkeel.testing import Chaos, ControlPlane, Expect, control, eventually
 
 if TYPE_CHECKING:
     from evenkeel.conformance.limits import Limits
@@ -157,11 +157,15 @@ def test_the_leaders_node_loses_power(
     remedy="Look at the conditions of a HorizontalPodAutoscaler, and at the logs of metrics-server.",
     set="conformance",
 )
-def test_load_adds_a_pod(chaos: Chaos, autoscaler: Autoscaler, prometheus: Prometheus, limit: Limits) -> None:
+def test_load_adds_a_pod(
+    chaos: Chaos, autoscaler: Autoscaler, prometheus: Prometheus, limit: Limits, expect: Expect
+) -> None:
     """Locust sends expensive requests to the reference application. Prometheus must show more Ready pods in time."""
     pods = prometheus.follow(READY_PODS, autoscaler.application)
     with chaos.locust(SURGE, host=chaos.url(autoscaler.application.service), users=USERS, spawn_rate=USERS) as load:
         scale_up_s = pods.seconds_until(autoscaler.has_grown, since=time.monotonic(), timeout_s=limit.scale_up_s)
+        obstacle = autoscaler.obstacle()  # unlike a missed limit, this counts on an overloaded machine too
+        expect(f"HorizontalPodAutoscaler {autoscaler.application.name}", not obstacle, obstacle)
         assert scale_up_s <= limit.scale_up_s
     assert load.failed <= limit.failed_requests
 

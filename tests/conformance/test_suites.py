@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import inspect
 import re
+import sys
 
 import pytest
 
@@ -32,8 +33,9 @@ def test_the_core_files_have_exactly_the_tests_of_the_table():
 def test_the_invariants_import_only_the_public_api(layer):
     tree = ast.parse((suites.SUITES_DIR / layer / "test_core.py").read_text())
     imports = [node for node in ast.walk(tree) if isinstance(node, ast.Import | ast.ImportFrom)]
-    assert [node.module for node in imports] == ["__future__", "evenkeel.testing"]
-    assert {alias.name for alias in imports[1].names} <= set(testing.__all__)
+    [own] = (node for node in imports if node.module.partition(".")[0] not in sys.stdlib_module_names)
+    assert own.module == "evenkeel.testing"
+    assert {alias.name for alias in own.names} <= set(testing.__all__)
 
 
 @pytest.mark.parametrize("test", DISRUPTING, ids=lambda test: test.id)

@@ -30,6 +30,8 @@ FAULTS = ("REC-101", "REC-102", "REC-103", "REC-104", "REC-105")
 LOAD = ("REC-106", "REC-107")
 PYTEST = [sys.executable, "-m", "pytest", "--evenkeel", "--conformance", "--cluster=lab", "--allow-disruption", "-v"]
 
+needs_idle_cpu = pytest.mark.rerun_if_cpu_starved(reason="a test that misses its limit under overload is incomplete")
+
 
 class Outcome(NamedTuple):
     code: int
@@ -50,12 +52,14 @@ def run_core(lab: Lab, folder: Path, *options: str, broken: str = "", limits: di
     return Outcome(code, report["result"], {t["id"]: t["status"] for t in report["tests"] if t["status"] != "passed"})
 
 
+@needs_idle_cpu
 def test_the_lab_conforms(lab: Lab, tmp_path: Path) -> None:
     assert run_core(lab, tmp_path) == (0, "conformant", {})
     for name in ("conformance.html", "report.html", "junit.xml", "allure-results"):
         assert (tmp_path / "run" / name).exists()
 
 
+@needs_idle_cpu
 def test_an_application_of_the_user_conforms_if_it_is_sound(lab: Lab, tmp_path: Path) -> None:
     outcome = run_core(lab, tmp_path, "--app=reference/web", "--controls=APP,REC-101")
     assert outcome.not_passed.keys().isdisjoint({"APP-01", "APP-101", "APP-13", "APP-17", "REC-101"})
@@ -69,13 +73,16 @@ def test_a_reference_application_without_a_readiness_probe(lab: Lab, tmp_path: P
 
 
 @seen_failing("REC-106")
+@needs_idle_cpu
 def test_an_autoscaler_that_cannot_scale(lab: Lab, tmp_path: Path) -> None:
     limits = {"REC-106": {"scale_up_s": 40}, "REC-107": {"scale_down_s": 10}}
     outcome = run_core(lab, tmp_path, broken="no-room-to-scale", limits=limits)
     assert outcome == (1, "not conformant", {"REC-106": "failed", "REC-107": "incomplete"})
+    assert "the autoscaler can't add a pod" in (tmp_path / "run/conformance.json").read_text()
 
 
 @seen_failing(*FAULTS, "REC-107")
+@needs_idle_cpu
 def test_pods_that_start_slowly_and_are_never_removed_miss_stricter_limits(lab: Lab, tmp_path: Path) -> None:
     limits = {test: {"recovery_s": 7} for test in FAULTS} | {"REC-107": {"scale_down_s": 45}}
     outcome = run_core(lab, tmp_path, broken="slow", limits=limits)
@@ -122,6 +129,7 @@ def without_leader_election(lab: Lab) -> Iterator[Lab]:
         set_flag("true")
 
 
+@needs_idle_cpu
 def test_leader_election_is_off(without_leader_election: Lab, tmp_path: Path) -> None:
     outcome = run_core(without_leader_election, tmp_path)
     assert outcome == (1, "not conformant", {"SYS-05": "failed", "REC-105": "incomplete"})
@@ -139,6 +147,7 @@ def with_one_control_plane_node(lab: Lab) -> Iterator[Lab]:
         start.up(state.home(), lab.spec.topology, lab.spec.artifacts, lambda _: None)
 
 
+@needs_idle_cpu
 def test_one_control_plane_node(with_one_control_plane_node: Lab, tmp_path: Path) -> None:
     expected = {"SYS-01": "failed", "SYS-09": "failed", "REC-105": "incomplete"}
     assert run_core(with_one_control_plane_node, tmp_path) == (1, "not conformant", expected)

@@ -69,30 +69,39 @@ def serving_containers(workload: Workload) -> ContainersWithPaths:
     return [entry for entry in _own_containers(workload) if entry[1].ports] if workload.replicated else []
 
 
-def application_containers(workload: Workload) -> ContainersWithPaths:
-    """Return the container behind the first port of the workload's Services, and those behind its further ports.
+def containers_by_port(workload: Workload) -> dict[int | str, ContainersWithPaths]:
+    """Return the containers that may serve the first target port of the workload's Services, and its further ones.
 
-    A further port is left out if it seems to serve metrics. A Service with the workload's name comes first.
+    Those are the containers that declare the port, or else those that probe it, or else all. A Service with the
+    workload's name comes first. A further port is added unless it seems to serve metrics.
     """
     services = sorted(workload.services, key=lambda service: (service.name != workload.name, service.name))
     ports = [port for service in services for port in service.spec.ports or ()]
-    others = [port for port in ports[1:] if not is_metrics_port(port, workload.containers)]
-    found = [entry for port in (*ports[:1], *others) for entry in containers_behind(workload, [port])]
-    return list(dict(found).items())
+    containers = _own_containers(workload)
+    return {
+        port.target: _declaring(containers, [port])
+        or [entry for entry in containers if port.target in probed_ports(entry[1])]
+        or containers
+        for port in (*ports[:1], *(port for port in ports[1:] if not is_metrics_port(port, containers)))
+    }
 
 
 def containers_behind(workload: Workload, ports: Sequence[ServicePort]) -> ContainersWithPaths:
     """Return the containers that these Service ports target, or the likeliest one if none declares such a port."""
     containers = _own_containers(workload)
-    targeted = [
-        (path, container)
-        for path, container in containers
-        if any(targets_container_port(port, declared) for port in ports for declared in container.ports or ())
-    ]
+    targeted = _declaring(containers, ports)
     if targeted or not containers:
         return targeted
     probed = [entry for entry in containers if entry[1].readiness_probe is not None]
     return probed[:1] or containers[:1]
+
+
+def _declaring(containers: ContainersWithPaths, ports: Sequence[ServicePort]) -> ContainersWithPaths:
+    return [
+        (path, container)
+        for path, container in containers
+        if any(targets_container_port(port, declared) for port in ports for declared in container.ports or ())
+    ]
 
 
 def _own_containers(workload: Workload) -> ContainersWithPaths:
@@ -102,7 +111,7 @@ def _own_containers(workload: Workload) -> ContainersWithPaths:
 def is_metrics_port(port: ServicePort, containers: ContainersWithPaths) -> bool:
     """Return whether a Service port seems to serve metrics, by its name or by the container that it targets.
 
-    This is a guess. It may choose between remedies or containers, but must not exempt a workload from a check.
+    This is a guess. It may choose between remedies or widen a check, but must not exempt anything from one.
     """
     if is_metrics_port_name(port.name):
         return True

@@ -20,7 +20,7 @@ cases:
   fails-none:
     change:
       PodDisruptionBudget shop/web: null
-    finds: Deployment shop/web none
+    finds: Deployment shop/web selects
 
   fails-two:
     add:

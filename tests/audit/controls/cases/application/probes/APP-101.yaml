@@ -28,3 +28,18 @@ cases:
       Deployment shop/web spec.template.spec.containers[1].readinessProbe: null
       Deployment shop/web spec.template.spec.containers[0].readinessProbe: {tcpSocket: {port: 9113}}
     finds: Deployment shop/web containers[1].readinessProbe
+
+  passes-the-probe-shows-who-serves-an-undeclared-port:
+    change:
+      Deployment shop/web spec.template.spec.containers[1].ports: null
+
+  unknown-only-a-sidecar-has-one-and-the-port-is-undeclared:
+    change:
+      Deployment shop/web spec.template.spec.containers[0].readinessProbe: {tcpSocket: {port: 9113}}
+      Deployment shop/web spec.template.spec.containers[1].ports: null
+      Deployment shop/web spec.template.spec.containers[1].readinessProbe: null
+
+  fails-none-has-one-and-the-port-is-undeclared:
+    change:
+      Deployment shop/web spec.template.spec.containers[1].ports: null
+      Deployment shop/web spec.template.spec.containers[1].readinessProbe: null
