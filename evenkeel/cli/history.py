@@ -44,7 +44,7 @@ def history(
         str,
         typer.Option(
             metavar="regression|new|any",
-            help="Exit with code 1 if the last run has a failure that once passed, or a slower recovery "
+            help="Exit with code 1 if the last night has a failure that once passed, or a slower recovery "
             "(regression); a failure that the previous run did not have (new); or any failure (any).",
             callback=one_of("regression", "new", "any"),
         ),
@@ -52,7 +52,7 @@ def history(
 ) -> None:
     """Show how a cluster's results changed across runs.
 
-    Lists new, fixed and remaining problems, and recoveries that became slower.
+    Lists new, returned, fixed and remaining problems, and recoveries that became slower.
     """
     from rich.console import Console
 

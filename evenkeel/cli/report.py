@@ -167,6 +167,7 @@ def join(
     from evenkeel.cli.audit_output import summary
     from evenkeel.report import merge
     from evenkeel.report.formats import FORMATS
+    from evenkeel.report.generated_tests import GeneratedTests
 
     with exit_on_error(runs.NoRunError, merge.JoinError, OSError, hint=OUTPUT_PATH_HINT):
         files = [runs.find_run_file(part) for part in parts]
@@ -179,7 +180,10 @@ def join(
         private_files.make_directory(directory)
         parents = {file.parent for file in files}
         replaced = [old for old in overwriting.earlier_environments(directory) if old.resolve() not in parents]
+        tests = GeneratedTests(directory, overwriting.earlier_run(directory))
         overwriting.remove_run(directory, replaced)
+        tests.write(run)
+        tests.remove_others(run)
         measurements = {
             directory / name: file.parent / name
             for file, part in zip(files, source_runs, strict=True)

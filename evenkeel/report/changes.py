@@ -44,10 +44,15 @@ def fault_name(experiment: Experiment) -> str:
     return " ".join(filter(None, (experiment.fault, experiment.name, experiment.variant, experiment.test)))
 
 
+def subject_of(experiment: Experiment) -> str:
+    """Return the application that an experiment tests, with any dependencies that it takes away."""
+    dependencies = sorted({outcome.dependency for outcome in experiment.dependencies})
+    return " -> ".join(filter(None, (experiment.application, ", ".join(dependencies))))
+
+
 def identity(experiment: Experiment) -> str:
     """Return what an experiment tests, and on which object. It lasts from run to run."""
-    dependencies = sorted({outcome.dependency for outcome in experiment.dependencies})
-    subject = " -> ".join(filter(None, (experiment.application, ", ".join(dependencies))))
+    subject = subject_of(experiment)
     return f"{fault_name(experiment)} on {subject}" if subject else fault_name(experiment)
 
 

@@ -4,12 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-import msgspec
+from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.result.measurement import with_measurements
-from evenkeel.base.result.model import Control, Experiment, Run, State
+from evenkeel.base.result.model import Control, Experiment, Run, State, Verdict
+from evenkeel.base.result.plan import PlanResult, Weakness
+from evenkeel.base.result.services import best_by_name
 from evenkeel.base.result.verdict import VERDICTS, exit_code_of_parts, summarize
+from evenkeel.base.wording import join_truncated
+
+_SOURCES_OF_FACTS = ("measured_dependencies", "prometheus")
 
 
 class JoinError(Exception):
@@ -30,14 +35,15 @@ def join(parts: Sequence[Run], name: str) -> Run:
                 f"cannot join runs from different clusters: {part.id} ({part.cluster.label}), "
                 f"{last.id} ({last.cluster.label}); name runs of one cluster"
             )
-        if (part.profile, part.timings) != (last.profile, last.timings):
+        if different := _different_settings(part, last):
             raise JoinError(
-                f"cannot join runs with different profiles or timings: {part.id}, {last.id}; "
+                f"cannot join runs with different profiles or timings: {part.id} and {last.id} differ in "
+                f"{join_truncated(different)}; "
                 "repeat one with the settings of the other"
             )
     finish_times = [part.finished for part in parts]
     experiments = [result for part in parts for result in part.experiments]
-    run = msgspec.structs.replace(
+    run = replace(
         last,
         id=name,
         state=State.FINISHED if all(part.state is State.FINISHED for part in parts) else State.INTERRUPTED,
@@ -47,6 +53,7 @@ def join(parts: Sequence[Run], name: str) -> Run:
         controls=_merge_controls(control for part in parts for control in part.controls),
         passed_tests=list(dict.fromkeys(name for part in parts for name in part.passed_tests)),
         experiments=experiments,
+        plan=_merge_plans(parts),
         loads=[result for part in parts for result in part.loads],
         matrix=_merge_matrices([part.matrix for part in parts if part.matrix is not None], experiments),
         coverage=next((part.coverage for part in parts if part.coverage and not part.coverage.complete), last.coverage),
@@ -60,6 +67,45 @@ def join(parts: Sequence[Run], name: str) -> Run:
     return run
 
 
+def _different_settings(first: Run, second: Run) -> list[str]:
+    """Return the names of the settings that could give the two runs different verdicts on the same measurement."""
+    one, other = ({**run.profile.values, "name": run.profile.name, "timings": run.timings} for run in (first, second))
+    return [name for name in one | other if name not in _SOURCES_OF_FACTS and one.get(name) != other.get(name)]
+
+
+def _merge_plans(parts: Sequence[Run]) -> PlanResult | None:
+    """Return everything that the plans tested and found. A test that one of them ran is no longer left out."""
+    plans = []
+    offset = 0
+    for part in parts:
+        if part.plan is not None:
+            plans.append(_with_offset(part.plan, offset))
+        offset += len(part.experiments)
+    if not plans:
+        return None
+    tested = [result for plan in plans for result in plan.tested]
+    with_result = {result.test for result in tested if result.verdict is not Verdict.UNKNOWN}
+    return PlanResult(
+        tested=tested,
+        untested=list(dict.fromkeys(each for plan in plans for each in plan.untested if each.test not in with_result)),
+        gaps=list(dict.fromkeys(gap for plan in plans for gap in plan.gaps)),
+        services=best_by_name(service for plan in plans for service in plan.services),
+        weaknesses=[weakness for plan in plans for weakness in plan.weaknesses],
+        unconfirmed=[weakness for plan in plans for weakness in plan.unconfirmed],
+        notes=list(dict.fromkeys(note for plan in plans for note in plan.notes)),
+        left_broken=list(dict.fromkeys(note for plan in plans for note in plan.left_broken)),
+    )
+
+
+def _with_offset(plan: PlanResult, offset: int) -> PlanResult:
+    """Return the plan for a run that has `offset` other experiments before its own."""
+
+    def moved(weaknesses: Iterable[Weakness]) -> list[Weakness]:
+        return [replace(each, experiments=[index + offset for index in each.experiments]) for each in weaknesses]
+
+    return replace(plan, weaknesses=moved(plan.weaknesses), unconfirmed=moved(plan.unconfirmed))
+
+
 def _merge_controls(controls: Iterable[Control]) -> list[Control]:
     by_id: dict[str, Control] = {}
     for control in controls:
@@ -70,7 +116,7 @@ def _merge_controls(controls: Iterable[Control]) -> list[Control]:
 def _merge_pair(first: Control, second: Control) -> Control:
     """Return the control with the worse verdict, with the findings of both."""
     worse, better = sorted((first, second), key=lambda control: VERDICTS.index(control.verdict))
-    return msgspec.structs.replace(
+    return replace(
         worse,
         findings=[*worse.findings, *(finding for finding in better.findings if finding not in worse.findings)],
         checked={kind: max(c.checked.get(kind, 0) for c in (first, second)) for kind in first.checked | second.checked},

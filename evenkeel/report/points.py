@@ -8,16 +8,18 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
+from pathlib import PurePosixPath
 from statistics import mean
 
 from msgspec import Struct, structs
 
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
-from evenkeel.base.result.model import Control, Finding, Run, Verdict
+from evenkeel.base.result.model import TESTS_LAYER, Control, Finding, Run, Verdict
 from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.report import changes, comparison, matrix
 
 DOWN_NOW_SCENARIO = "now"  # a pseudo-scenario: whether the service is down without any disruption
+_CONCLUSIVE = (Verdict.PASS, Verdict.FAIL, Verdict.WAIVED)
 
 
 class Kind(StrEnum):
@@ -42,7 +44,7 @@ class TrackedSubject(Struct, frozen=True, order=True):
     part: str = ""
 
 
-class SubjectResult(Struct, frozen=True, kw_only=True):
+class SubjectResult(Struct, frozen=True, kw_only=True, omit_defaults=True):
     """The result for one subject in one run. `title` is for display; `budget_s` is the limit of a recovery time."""
 
     subject: TrackedSubject
@@ -51,12 +53,18 @@ class SubjectResult(Struct, frozen=True, kw_only=True):
     budget_s: float | None = None
     title: str = ""
     is_estimate: bool = False
+    is_explained: bool = False  # a weakness or a pytest test has the same failure, and says more about it
+    # A failure is no longer reported once it is fixed. So it counts as passed in a run that does not have it, but has a
+    # result that `retests` one of the things that it was `tested_by`.
+    tested_by: tuple[str, ...] = ()
+    retests: tuple[str, ...] = ()
 
 
 def extract(run: Run) -> list[SubjectResult]:
     """Return the data points of a run, in order. Of several points for one subject, the worst is kept."""
     by_subject: dict[TrackedSubject, SubjectResult] = {}
-    for point in (*_matrix_points(run), *_fault_points(run), *_weakness_points(run), *_control_points(run.controls)):
+    tests = (*_control_points(run.controls), *_passed_test_points(run))
+    for point in (*_matrix_points(run), *_fault_points(run), *_weakness_points(run), *tests):
         previous = by_subject.get(point.subject)
         if previous is None or VERDICTS.index(point.verdict) < VERDICTS.index(previous.verdict):
             by_subject[point.subject] = point
@@ -68,12 +76,8 @@ def merge(runs: Iterable[Sequence[SubjectResult]]) -> list[SubjectResult]:
     by_subject: dict[TrackedSubject, SubjectResult] = {}
     times: dict[TrackedSubject, list[float]] = defaultdict(list)
     for run in runs:
-        evaluated_controls = {
-            p.subject.name for p in run if p.subject.kind is Kind.CONTROL and p.verdict is not Verdict.UNKNOWN
-        }
-        for subject in [
-            subject for subject in by_subject if subject.kind is Kind.FINDING and subject.name in evaluated_controls
-        ]:
+        retested = retests_of(run)
+        for subject in [subject for subject, point in by_subject.items() if not retested.isdisjoint(point.tested_by)]:
             del by_subject[subject]  # added again below if this run still has the finding
         for point in run:
             if not conceals(point, by_subject.get(point.subject)):
@@ -83,6 +87,11 @@ def merge(runs: Iterable[Sequence[SubjectResult]]) -> list[SubjectResult]:
     for subject, seconds in times.items():
         by_subject[subject] = structs.replace(by_subject[subject], seconds=mean(seconds))
     return list(by_subject.values())
+
+
+def retests_of(run: Iterable[SubjectResult]) -> set[str]:
+    """Return everything that the points of one run have tested."""
+    return {name for point in run for name in point.retests}
 
 
 def conceals(point: SubjectResult, earlier: SubjectResult | None) -> bool:
@@ -127,10 +136,19 @@ def _fault_points(run: Run) -> Iterator[SubjectResult]:
     """
     times: dict[TrackedSubject, list[float]] = defaultdict(list)
     limits_s: dict[TrackedSubject, float | None] = {}
-    for experiment in run.experiments:
+    to_fix = [weakness for weakness in (run.plan.weaknesses if run.plan else ()) if not weakness.accepted_by]
+    explained = {index for weakness in to_fix for index in weakness.experiments}
+    failed_tests = {control.id for control in run.controls if control.verdict is Verdict.FAIL}
+    for index, experiment in enumerate(run.experiments):
         name = changes.identity(experiment)
+        # Only a plan looks for weaknesses.
+        is_retest = run.plan is not None and experiment.verdict in _CONCLUSIVE and not experiment.stop_reason
         yield SubjectResult(
-            subject=TrackedSubject(Kind.FAULT, name), verdict=experiment.verdict, title=experiment.title
+            subject=TrackedSubject(Kind.FAULT, name),
+            verdict=experiment.verdict,
+            title=experiment.title,
+            is_explained=index in explained or experiment.test in failed_tests,
+            retests=(name,) if is_retest else (),
         )
         if not experiment.proof.proven:
             continue  # the measurements cannot be attributed to an unverified fault
@@ -148,20 +166,64 @@ def _fault_points(run: Run) -> Iterator[SubjectResult]:
 
 
 def _weakness_points(run: Run) -> Iterator[SubjectResult]:
-    for weakness in run.plan.weaknesses if run.plan is not None else ():
+    """A weakness is tested by the fault that first revealed it, and by its generated test."""
+    if run.plan is None:
+        return
+    for weakness in (*run.plan.weaknesses, *run.plan.unconfirmed):
+        verdict = Verdict.WAIVED if weakness.accepted_by else Verdict.FAIL
+        faults = [
+            changes.identity(experiment)
+            for index, experiment in enumerate(run.experiments)
+            if index in weakness.experiments
+        ]
         yield SubjectResult(
             subject=TrackedSubject(
                 Kind.FINDING, weakness.kind.value, f"{weakness.workload} {weakness.dependency}".strip()
             ),
-            verdict=Verdict.WAIVED if weakness.accepted_by else Verdict.FAIL,
+            verdict=verdict if weakness in run.plan.weaknesses else Verdict.UNKNOWN,
             title=weakness.evidence,
+            tested_by=(*faults[:1], _test_on(PurePosixPath(weakness.test_file).stem, weakness.workload)),
         )
+
+
+def _passed_test_points(run: Run) -> Iterator[SubjectResult]:
+    """Yield the user's pytest tests that passed. Those that failed are among the controls."""
+    faults = defaultdict(list)
+    for experiment in run.experiments:
+        faults[experiment.test].append(experiment)
+    for name in run.passed_tests:
+        workloads = {
+            workload
+            for fault in faults[name]
+            for workload in (fault.application, *(request.application for request in fault.targets))
+        }
+        is_measured = all(fault.verdict is Verdict.PASS for fault in faults[name])
+        function = name.rpartition("::")[2]
+        yield SubjectResult(
+            subject=TrackedSubject(Kind.CONTROL, name),
+            verdict=Verdict.PASS,
+            retests=(
+                name,
+                name.partition("::")[0],
+                *(_test_on(function, each) for each in sorted(workloads) if is_measured),
+            ),
+        )
+
+
+def _test_on(function: str, workload: str) -> str:
+    """Identify a generated test wherever the user has put it. Its name alone may lack the namespace."""
+    return f"{function} on {workload}"
 
 
 def _control_points(controls: Iterable[Control]) -> Iterator[SubjectResult]:
     for control in controls:
+        is_test = control.layer == TESTS_LAYER  # or a file of tests that could not be collected
         yield SubjectResult(
-            subject=TrackedSubject(Kind.CONTROL, control.id), verdict=control.verdict, title=control.title
+            subject=TrackedSubject(Kind.CONTROL, control.id),
+            verdict=control.verdict,
+            title=control.title,
+            tested_by=(control.id,) if is_test else (),
+            retests=() if is_test or control.verdict is Verdict.UNKNOWN else (control.id,),
         )
         if control.verdict is Verdict.UNKNOWN:
             continue
@@ -171,6 +233,7 @@ def _control_points(controls: Iterable[Control]) -> Iterator[SubjectResult]:
                     subject=_finding_subject(control, finding),
                     verdict=Verdict.WAIVED if finding.waiver else Verdict.FAIL,
                     title=finding.message,
+                    tested_by=(control.id,),
                 )
 
 

@@ -35,6 +35,7 @@ def render(runs: Sequence[Run], hashes: Mapping[str, str], *, by: str, now: str)
         last=ordered[-1],
         summary=summary(tested, all_failures, ordered),
         tested=tested,
+        subject_of=changes.subject_of,
         probes=_probes(tested),
         open=[failure for failure in all_failures if not failure.retest],
         fixed=[failure for failure in all_failures if failure.retest],
@@ -60,7 +61,7 @@ def summary(tested: Sequence[TestedFault], all_failures: Sequence[Failure], runs
     if tested:
         verdicts = [experiment.verdict for fault in tested for experiment in fault.experiments]
         sentences.append(f"Parts of {cluster} were broken on purpose {count(len(verdicts), 'time')}.")
-        sentences.append(f"Its services stayed within their limits {count(verdicts.count(Verdict.PASS), 'time')}.")
+        sentences.append(f"{verdicts.count(Verdict.PASS)} of those tests passed.")
         probes = _probes(tested)
         if not probes:
             sentences.append("No service was probed, so nothing is known about what its users noticed.")

@@ -6,43 +6,44 @@ from collections.abc import Iterable
 
 from msgspec import Struct
 
-from evenkeel.base.result.model import Run, Verdict
+from evenkeel.base.result.model import Run
 from evenkeel.report import points
+from evenkeel.report.history.trends import Trend, compute_trends
 from evenkeel.report.points import Kind, TrackedSubject
 
 
 class Failure(Struct, kw_only=True):
-    """A fault or control that failed in one run, or in several runs without a pass between them."""
+    """A control, fault, weakness or test that failed in one run, or in several runs without a pass between them."""
 
     subject: TrackedSubject
     title: str
-    runs: list[Run] = []
-    retest: Run | None = None  # the next run in which it passed
+    first: Run
+    last: Run
+    retest: Run | None  # the next run in which it passed
 
 
 def failures(runs: Iterable[Run]) -> list[Failure]:
-    """Return the faults and controls that failed in `runs`, in chronological order, each with its retest if any.
+    """Return the failures of `runs` as the history has them, in chronological order.
 
-    A failure stays open, and collects each further run in which the same fault or control fails, until a run passes it
-    or gives only advice. That run is its retest. If it fails again afterwards, that is a new failure.
+    A control stands for its findings, and a weakness for the faults that revealed it.
     """
-    all_failures: list[Failure] = []
-    still_open: dict[TrackedSubject, Failure] = {}
-    for run in sorted(runs, key=lambda run: run.started):
-        for point in points.extract(run):
-            if point.subject.kind not in (Kind.FAULT, Kind.CONTROL):
-                continue
-            if point.verdict is Verdict.FAIL:
-                if point.subject not in still_open:
-                    still_open[point.subject] = Failure(subject=point.subject, title=point.title)
-                    all_failures.append(still_open[point.subject])
-                still_open[point.subject].runs.append(run)
-            elif point.verdict in (Verdict.PASS, Verdict.ADVICE) and point.subject in still_open:
-                still_open.pop(point.subject).retest = run
-        # A failed pytest test is recorded as a control, but a passed one only in `passed_tests`. A file that could not
-        # be collected passes its retest when one of its tests passes.
-        for name in {*run.passed_tests, *(test.partition("::")[0] for test in run.passed_tests)}:
-            failure = still_open.get(TrackedSubject(Kind.CONTROL, name))
-            if failure is not None and failure.runs[-1] is not run:
-                still_open.pop(failure.subject).retest = run
-    return all_failures
+    ordered = sorted(runs, key=lambda run: run.started)
+    controls = {control.id for run in ordered for control in run.controls}
+
+    def is_listed(trend: Trend) -> bool:
+        is_weakness = trend.subject.kind is Kind.FINDING and trend.subject.name not in controls
+        return is_weakness or trend.subject.kind in (Kind.CONTROL, Kind.FAULT)
+
+    found = [
+        Failure(
+            subject=trend.subject,
+            title=point.title,
+            first=ordered[failure.first],
+            last=ordered[failure.last],
+            retest=None if failure.fixed is None else ordered[failure.fixed],
+        )
+        for trend in filter(is_listed, compute_trends([points.extract(run) for run in ordered]))
+        for failure in trend.failures
+        if (point := trend.history[failure.last]) and not point.is_explained
+    ]
+    return sorted(found, key=lambda failure: failure.first.started)

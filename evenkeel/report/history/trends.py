@@ -6,7 +6,7 @@ Each of these is a subject, and its result in one run is a point.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Mapping, Sequence
 from datetime import UTC, date, datetime, timedelta
 from enum import StrEnum
 
@@ -21,15 +21,29 @@ from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind, SubjectResult, Track
 
 
 class Status(StrEnum):
-    """The state of a subject in the last run, compared with the earlier runs."""
+    """The state of a subject in the last night, compared with its earlier results."""
 
     NEW = "new"  # failing, but not in the previous run that evaluated it
+    RETURNED = "returned"  # like `NEW`, but it had been fixed before
     STILL_FAILING = "still failing"
     FIXED = "fixed"
     ACCEPTED = "accepted"  # it failed in the previous run, and now a waiver or the baseline covers it
     GOOD = "good"
     UNKNOWN = "unknown"
-    ABSENT = "not evaluated"  # by the last run
+    ABSENT = "not run"  # in the last night
+
+
+FAILING = (Status.NEW, Status.RETURNED, Status.STILL_FAILING)
+NIGHT = timedelta(hours=12)
+"""The runs that start within this time before the last one belong to its night, such as an audit and its faults."""
+
+
+class Failure(Struct):
+    """A series of runs in which a subject failed, and the run that showed it fixed. Each run is given by its index."""
+
+    first: int
+    last: int
+    fixed: int | None = None
 
 
 class Trend(Struct, kw_only=True):
@@ -41,6 +55,7 @@ class Trend(Struct, kw_only=True):
     status: Status = Status.ABSENT
     since_run_index: int | None = None  # index of the run in which the current status began
     regressed: bool = False  # failing now, but passed in an earlier run
+    failures: list[Failure] = []  # oldest first
     shift: shift.Shift | None = None  # only for a recovery time
 
     @property
@@ -52,6 +67,11 @@ class Trend(Struct, kw_only=True):
     def title(self) -> str:
         """The most recent non-empty title."""
         return next((point.title for point in reversed(self.history) if point and point.title), "")
+
+    @property
+    def is_explained(self) -> bool:
+        """Whether another subject has the same latest result, and says more about it."""
+        return self.last is not None and self.last.is_explained
 
     @property
     def seconds(self) -> list[float]:
@@ -116,7 +136,11 @@ def read(
     if not runs:
         return None
     last_run = index.read(latest.file)
-    trends = compute_trends([points.merge(map(index.points, run_entries)) for run_entries in runs])
+    nightfall = timestamp(parse_timestamp(latest.started) - NIGHT)
+    trends = compute_trends(
+        [points.merge(map(index.points, entries)) if entries[1:] else index.points(entries[0]) for entries in runs],
+        tonight=sum(entries[-1].started >= nightfall for entries in runs),
+    )
     owners = points.owners(last_run)
     for trend in trends:
         trend.owner = owners.get(trend.subject, "")
@@ -151,48 +175,71 @@ def _comparison_key(entry: IndexedRun) -> tuple[str, str, str]:
     return entry.cluster, entry.provider, entry.timings
 
 
-def compute_trends(runs: Sequence[Iterable[SubjectResult]]) -> list[Trend]:
-    """Return the trends for the data points of `runs`, which are given oldest first."""
+def compute_trends(runs: Sequence[Sequence[SubjectResult]], tonight: int = 1) -> list[Trend]:
+    """Return the trends for the data points of `runs`, which are given oldest first.
+
+    The last night consists of the last `tonight` runs.
+    """
     by_subject: dict[TrackedSubject, list[SubjectResult | None]] = defaultdict(lambda: [None] * len(runs))
     latest: dict[TrackedSubject, SubjectResult] = {}
     for number, run_points in enumerate(runs):
         for point in run_points:
-            if not points.conceals(point, latest.get(point.subject)):
+            if not (point.is_estimate and points.conceals(point, latest.get(point.subject))):
                 by_subject[point.subject][number] = point
                 if point.verdict is not Verdict.UNKNOWN:
                     latest[point.subject] = point
+    retested = [points.retests_of(run_points) for run_points in runs]
     trends = []
     for subject, series in by_subject.items():
-        # A fixed finding is simply absent, so it counts as passed in each run that evaluated its control without it.
-        control = by_subject.get(TrackedSubject(Kind.CONTROL, subject.name)) if subject.kind is Kind.FINDING else None
-        if control is not None:
+        if tested_by := {name for point in series if point for name in point.tested_by}:
+            passed = SubjectResult(subject=subject, verdict=Verdict.PASS)
             series = [
-                point or _passing_point(subject, control_point)
-                for point, control_point in zip(series, control, strict=True)
+                point or (None if tested_by.isdisjoint(names) else passed)
+                for point, names in zip(series, retested, strict=True)
             ]
         trends.append(trend := Trend(subject=subject, history=series))
+        has_run = any(series[max(len(runs) - tonight, _last_attempt(subject, by_subject)) :])
         if subject.kind is Kind.RECOVERY:
-            _set_duration_status(trend)
+            _set_duration_status(trend, has_run=has_run)
         else:
-            _set_verdict_status(trend)
+            trend.failures = _failures(series)
+            if has_run:
+                _set_verdict_status(trend)
     return trends
 
 
-def _passing_point(subject: TrackedSubject, control: SubjectResult | None) -> SubjectResult | None:
-    """Return a passing point for a finding if its control was evaluated and did not report it."""
-    evaluated = control is not None and control.verdict is not Verdict.UNKNOWN
-    return SubjectResult(subject=subject, verdict=Verdict.PASS) if evaluated else None
+def _last_attempt(subject: TrackedSubject, by_subject: Mapping[TrackedSubject, Sequence[SubjectResult | None]]) -> int:
+    """Return the index of the last run that should have had a result of a cell or a finding; 0 for other subjects."""
+    if subject.kind is Kind.SCENARIO:
+        return len(by_subject[subject]) - 1  # every run has the whole matrix
+    control = by_subject.get(TrackedSubject(Kind.CONTROL, subject.name), ()) if subject.kind is Kind.FINDING else ()
+    return max((number for number, point in enumerate(control) if point), default=0)
+
+
+def _failures(series: Sequence[SubjectResult | None]) -> list[Failure]:
+    """Only a pass or advice ends a failure. A run without a result does not, and neither does a waiver."""
+    failures: list[Failure] = []
+    current = None
+    for number, point in enumerate(series):
+        if point is None:
+            continue
+        if point.verdict is Verdict.FAIL:
+            if current is None:
+                failures.append(current := Failure(number, number))
+            current.last = number
+        elif current is not None and point.verdict in (Verdict.PASS, Verdict.ADVICE):
+            current.fixed, current = number, None
+    return failures
 
 
 def _set_verdict_status(trend: Trend) -> None:
-    """Set the trend's status, the run in which that status began, and whether it is a regression.
+    """Set the status of the trend's latest result, the run in which that status began, and whether it is a regression.
 
-    The streak consists of the latest runs that all failed, or all did not fail. A failure is new, fixed or accepted
-    only in the first run of a streak. Runs that could not evaluate the subject do not interrupt a streak.
+    The streak consists of the latest runs that all failed, or all did not fail. A failure is new, returned, fixed or
+    accepted only in the first run of a streak. Runs that could not evaluate the subject do not interrupt a streak.
     """
-    last = trend.history[-1]
-    if last is None:
-        return
+    last = trend.last
+    assert last is not None
     if last.verdict is Verdict.UNKNOWN:
         trend.status = Status.UNKNOWN
         return
@@ -204,16 +251,18 @@ def _set_verdict_status(trend: Trend) -> None:
     streak = [number for number, _ in failed_by_run if run_before_streak is None or number > run_before_streak]
     trend.since_run_index = streak[0]
     trend.regressed = failing and run_before_streak is not None
-    starts_streak = len(streak) == 1 and len(trend.history) > 1
-    if failing:
-        trend.status = Status.NEW if starts_streak else Status.STILL_FAILING
+    starts_streak = len(streak) == 1 and streak[0] > 0
+    if failing and starts_streak:
+        trend.status = Status.RETURNED if trend.failures[1:] else Status.NEW
+    elif failing:
+        trend.status = Status.STILL_FAILING
     elif starts_streak and run_before_streak is not None:
         trend.status = Status.ACCEPTED if last.verdict is Verdict.WAIVED else Status.FIXED
     else:
         trend.status = Status.GOOD
 
 
-def _set_duration_status(trend: Trend) -> None:
+def _set_duration_status(trend: Trend, *, has_run: bool) -> None:
     """Set whether a recovery became slower, since when, and whether the last run is the first to show it."""
     run_indexes = [number for number, point in enumerate(trend.history) if point and point.seconds is not None]
     latest = shift.latest_shift(trend.seconds)
@@ -222,7 +271,7 @@ def _set_duration_status(trend: Trend) -> None:
             first_run_index=run_indexes[latest.first_run_index], before_s=latest.before_s, after_s=latest.after_s
         )
         trend.since_run_index = trend.shift.first_run_index
-    if trend.history[-1] is None:
+    if not has_run:
         return
     trend.status = Status.GOOD if shift.has_enough_runs(trend.seconds) else Status.UNKNOWN
     if latest is not None and latest.slower:

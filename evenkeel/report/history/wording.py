@@ -7,7 +7,7 @@ from collections import Counter
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.model import State, Verdict
 from evenkeel.report.history import shift
-from evenkeel.report.history.trends import History, Status, Trend
+from evenkeel.report.history.trends import FAILING, History, Status, Trend
 from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind
 from evenkeel.report.wording import count, duration, one_line
 
@@ -42,26 +42,30 @@ def headline(history: History) -> str:
         return "The last run did not finish: what it did not reach is not evaluated."
     counts = Counter(trend.status for trend in (*changes(history), *still_failing(history)))
     phrases = [
-        f"{counts[status]} {status.value}"
-        for status in (Status.NEW, Status.STILL_FAILING, Status.ACCEPTED, Status.FIXED)
-        if counts[status]
+        f"{counts[status]} {status.value}" for status in (*FAILING, Status.ACCEPTED, Status.FIXED) if counts[status]
     ]
     sentences = [f"Since the previous run: {', '.join(phrases)}."] if phrases else []
     if untested := _not_retested(history):
-        sentences.append(f"The last run has no result for {count(len(untested), 'earlier failure')}.")
+        sentences.append(f"The last night has no result for {count(len(untested), 'earlier failure')}.")
     return " ".join(sentences) or "Nothing fails in the last run, and nothing is fixed."
 
 
 def gate_failures(history: History, gate: str) -> list[Trend]:
-    """Return the problems of the last run that fail the `--fail-on` gate `regression`, `new` or `any`."""
-    failing = [trend for trend in history.trends if trend.status in (Status.NEW, Status.STILL_FAILING)]
-    predicates = {"regression": lambda t: t.regressed, "new": lambda t: t.status is Status.NEW, "any": lambda t: True}
+    """Return the problems of the last night that fail the `--fail-on` gate `regression`, `new` or `any`."""
+    failing = [trend for trend in history.trends if trend.status in FAILING]
+    # A later run may have closed the weakness by its generated test, without repeating the planned fault.
+    failing = [trend for trend in failing if trend.history[-1] or not trend.is_explained]
+    predicates = {
+        "regression": lambda trend: trend.regressed,
+        "new": lambda trend: trend.status is not Status.STILL_FAILING,
+        "any": lambda _: True,
+    }
     return sorted(filter(predicates[gate], failing), key=lambda trend: KIND_ORDER.index(trend.subject.kind))
 
 
 def changes(history: History) -> list[Trend]:
-    """Return what is new, accepted or fixed since the previous run, worst first."""
-    return _with_status(history, Status.NEW, Status.ACCEPTED, Status.FIXED)
+    """Return what is new, returned, accepted or fixed since the previous run, worst first."""
+    return _with_status(history, Status.NEW, Status.RETURNED, Status.ACCEPTED, Status.FIXED)
 
 
 def still_failing(history: History) -> list[Trend]:
@@ -81,7 +85,7 @@ def _last_failed(trend: Trend) -> bool:
 
 def _with_status(history: History, *statuses: Status) -> list[Trend]:
     """Return the trends with these statuses, sorted. A control is omitted if its findings are listed."""
-    matching = [trend for trend in history.trends if trend.status in statuses]
+    matching = [trend for trend in history.trends if trend.status in statuses and not trend.is_explained]
     redundant = [(Kind.CONTROL, trend.subject.name) for trend in matching if trend.subject.kind is Kind.FINDING]
     return sorted(
         (trend for trend in matching if (trend.subject.kind, trend.subject.name) not in redundant),
@@ -95,6 +99,8 @@ def describe_trend(trend: Trend, history: History) -> str:
     if trend.shift is not None:
         return f"{duration(trend.shift.before_s)} → {duration(trend.shift.after_s)} since {since}"
     title = one_line(trend.title)
+    if trend.status is Status.RETURNED:
+        return f"{title} (it was fixed on {history.date_of(trend.failures[-2].fixed)})".lstrip()
     if trend.status is not Status.STILL_FAILING:
         return title
     return f"{title} (since {since})" if title else f"since {since}"

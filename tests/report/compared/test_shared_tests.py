@@ -76,7 +76,7 @@ def test_a_pass_on_another_service_fixes_nothing(tmp_path):
     nights = [rollout(0, FAIL), rollout(1, PASS, "shop/db")]
     assert {fault.verdicts for fault in compare(*nights).faults} == {(FAIL, None), (None, PASS)}
     assert [failure.retest for failure in retests.failures(nights)] == [None]
-    assert history_wording.headline(history(tmp_path, nights)) == "The last run has no result for 1 earlier failure."
+    assert history_wording.headline(history(tmp_path, nights)) == "The last night has no result for 1 earlier failure."
 
 
 def test_an_estimate_does_not_fix_a_measured_failure():

@@ -118,7 +118,7 @@ def test_a_file_that_is_not_a_bundle_is_rejected(tmp_path: Path) -> None:
 
 def test_a_failure_is_linked_to_the_later_run_that_passed() -> None:
     [failure] = failures(reversed(RUNS))
-    assert failure.runs == RUNS[:2]
+    assert [failure.first, failure.last] == RUNS[:2]
     assert failure.retest == RUNS[2]
 
 
