@@ -24,9 +24,10 @@ sys.path.insert(0, str(ROOT))
 from benchmarks.audit import machine  # noqa: E402
 from evenkeel.kube.rest import Rest  # noqa: E402
 from evenkeel.lab.lab import Lab  # noqa: E402
-from evenkeel.report.history import index, shift, stores, trends  # noqa: E402
-from evenkeel.report.history.trends import Trend  # noqa: E402
+from evenkeel.report import shift  # noqa: E402
+from evenkeel.report.history import index, series, stores  # noqa: E402
 from evenkeel.report.points import Kind  # noqa: E402
+from evenkeel.report.trends import Trend  # noqa: E402
 from tests.lab.killing import steady  # noqa: E402
 
 DEPLOYMENT_PATH = "/apis/apps/v1/namespaces/reference/deployments/web"
@@ -86,7 +87,7 @@ def history(folder: Path) -> subprocess.CompletedProcess[str]:
 
 def read_recoveries(folder: Path) -> list[Trend]:
     with index.open_index(stores.open_store(str(folder))) as run_index:
-        all_trends = trends.read(run_index)
+        all_trends = series.read(run_index)
     return [] if all_trends is None else all_trends.trends_of_kind(Kind.RECOVERY)
 
 

@@ -19,7 +19,7 @@ from statistics import fmean, mean, stdev
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from evenkeel.report.history import shift
+from evenkeel.report import shift
 from evenkeel.report.wording import duration
 
 MEASURED = {
@@ -137,7 +137,7 @@ PAGE = """# How soon a slower recovery is found
 faults in the lab on one day, between which the lab's code changed too. The nights are made up from it, and are taken to
 be independent of each other.
 
-The history compares the latest runs with the distribution of those before (`evenkeel/report/history/shift.py`).
+The history compares the latest runs with the distribution of those before (`evenkeel/report/shift.py`).
 It knows no fixed percentage, and does not assume how the times are distributed.
 
 ## When nothing changed

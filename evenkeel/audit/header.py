@@ -6,6 +6,7 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.audit import inventory
 from evenkeel.audit.opening import Input
 from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile import Profile
@@ -28,7 +29,9 @@ def run_header(opened: Input, part: Part | None = None) -> RunHeader:
             cluster["environment"] = environment.name
     if part is not None:
         cluster["part"] = msgspec.to_builtins(part)
-    return RunHeader(cluster, profile_header(opened.profile), [str(problem) for problem in opened.new_problems()])
+    problems = [str(problem) for problem in opened.new_problems()]
+    workloads = {} if opened.loaded_snapshot is None else inventory.take(opened.loaded_snapshot, opened.profile)
+    return RunHeader(cluster, profile_header(opened.profile), problems, workloads)
 
 
 def profile_header(profile: Profile) -> dict[str, Any]:

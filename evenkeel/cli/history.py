@@ -56,7 +56,7 @@ def history(
     """
     from rich.console import Console
 
-    from evenkeel.report.history import index, page, stores, text, trends, wording
+    from evenkeel.report.history import index, page, series, stores, text, wording
     from evenkeel.report.runs import NoRunError, base_directory
 
     try:
@@ -64,7 +64,7 @@ def history(
     except ValueError:
         exit_with_error(f"--from {since}: give a date, such as 2026-12-01")
     with exit_on_error(NoRunError), index.open_index(stores.open_store(location or str(base_directory()))) as run_index:
-        cluster_history = trends.read(
+        cluster_history = series.read(
             run_index, cluster=cluster, since=since, max_runs=runs, soon_days=soon, daily=daily
         )
         if cluster_history is None:

@@ -14,7 +14,7 @@ from evenkeel.base.result.model import Run
 from evenkeel.cli import evidence, history, metrics
 from evenkeel.cli.options import Output, ShowAll, output_option, split_list
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
-from evenkeel.report import changes, overwriting, runs
+from evenkeel.report import overwriting, regressions, runs
 
 app = typer.Typer(name="report", no_args_is_help=True, help="Show, compare and export the results of runs.")
 
@@ -72,7 +72,7 @@ def _read_to_show(file: Path) -> Run:
     run = runs.read_run(file)
     diff = run.diff_from_earlier
     if diff is not None and diff.shared is None and (earlier := runs.find_previous_run(file, run)) is not None:
-        run.diff_from_earlier = changes.diff_runs(earlier, run)
+        run.diff_from_earlier = regressions.diff_with_causes(earlier, run, file)
     return run
 
 

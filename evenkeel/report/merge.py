@@ -52,6 +52,7 @@ def join(parts: Sequence[Run], name: str) -> Run:
         strict=any(part.strict for part in parts),
         controls=_merge_controls(control for part in parts for control in part.controls),
         passed_tests=list(dict.fromkeys(name for part in parts for name in part.passed_tests)),
+        inventory={name: settings for part in parts for name, settings in part.inventory.items()},
         experiments=experiments,
         plan=_merge_plans(parts),
         loads=[result for part in parts for result in part.loads],

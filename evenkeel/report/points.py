@@ -14,7 +14,7 @@ from statistics import mean
 from msgspec import Struct, structs
 
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
-from evenkeel.base.result.model import TESTS_LAYER, Control, Finding, Run, Verdict
+from evenkeel.base.result.model import TESTS_LAYER, Control, Experiment, Finding, Run, Verdict
 from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.report import changes, comparison, matrix
 
@@ -53,6 +53,7 @@ class SubjectResult(Struct, frozen=True, kw_only=True, omit_defaults=True):
     budget_s: float | None = None
     title: str = ""
     is_estimate: bool = False
+    workloads: tuple[str, ...] = ()  # what it is about
     is_explained: bool = False  # a weakness or a pytest test has the same failure, and says more about it
     # A failure is no longer reported once it is fixed. So it counts as passed in a run that does not have it, but has a
     # result that `retests` one of the things that it was `tested_by`.
@@ -63,7 +64,7 @@ class SubjectResult(Struct, frozen=True, kw_only=True, omit_defaults=True):
 def extract(run: Run) -> list[SubjectResult]:
     """Return the data points of a run, in order. Of several points for one subject, the worst is kept."""
     by_subject: dict[TrackedSubject, SubjectResult] = {}
-    tests = (*_control_points(run.controls), *_passed_test_points(run))
+    tests = (*_control_points(run), *_passed_test_points(run))
     for point in (*_matrix_points(run), *_fault_points(run), *_weakness_points(run), *tests):
         previous = by_subject.get(point.subject)
         if previous is None or VERDICTS.index(point.verdict) < VERDICTS.index(previous.verdict):
@@ -147,6 +148,7 @@ def _fault_points(run: Run) -> Iterator[SubjectResult]:
             subject=TrackedSubject(Kind.FAULT, name),
             verdict=experiment.verdict,
             title=experiment.title,
+            workloads=_workloads_of([experiment]),
             is_explained=index in explained or experiment.test in failed_tests,
             retests=(name,) if is_retest else (),
         )
@@ -182,6 +184,7 @@ def _weakness_points(run: Run) -> Iterator[SubjectResult]:
             ),
             verdict=verdict if weakness in run.plan.weaknesses else Verdict.UNKNOWN,
             title=weakness.evidence,
+            workloads=(weakness.workload,),
             tested_by=(*faults[:1], _test_on(PurePosixPath(weakness.test_file).stem, weakness.workload)),
         )
 
@@ -192,12 +195,8 @@ def _passed_test_points(run: Run) -> Iterator[SubjectResult]:
     for experiment in run.experiments:
         faults[experiment.test].append(experiment)
     for name in run.passed_tests:
-        workloads = {
-            workload
-            for fault in faults[name]
-            for workload in (fault.application, *(request.application for request in fault.targets))
-        }
         is_measured = all(fault.verdict is Verdict.PASS for fault in faults[name])
+        workloads = _workloads_of(faults[name]) if is_measured else ()
         function = name.rpartition("::")[2]
         yield SubjectResult(
             subject=TrackedSubject(Kind.CONTROL, name),
@@ -205,9 +204,17 @@ def _passed_test_points(run: Run) -> Iterator[SubjectResult]:
             retests=(
                 name,
                 name.partition("::")[0],
-                *(_test_on(function, each) for each in sorted(workloads) if is_measured),
+                *(_test_on(function, each) for each in workloads),
             ),
         )
+
+
+def _workloads_of(experiments: Iterable[Experiment]) -> tuple[str, ...]:
+    """Return the workloads that the experiments tested or probed."""
+    names = (
+        name for each in experiments for name in (each.application, *(request.application for request in each.targets))
+    )
+    return tuple(dict.fromkeys(filter(None, names)))
 
 
 def _test_on(function: str, workload: str) -> str:
@@ -215,13 +222,14 @@ def _test_on(function: str, workload: str) -> str:
     return f"{function} on {workload}"
 
 
-def _control_points(controls: Iterable[Control]) -> Iterator[SubjectResult]:
-    for control in controls:
+def _control_points(run: Run) -> Iterator[SubjectResult]:
+    for control in run.controls:
         is_test = control.layer == TESTS_LAYER  # or a file of tests that could not be collected
         yield SubjectResult(
             subject=TrackedSubject(Kind.CONTROL, control.id),
             verdict=control.verdict,
             title=control.title,
+            workloads=_workloads_of(each for each in run.experiments if each.test == control.id) if is_test else (),
             tested_by=(control.id,) if is_test else (),
             retests=() if is_test or control.verdict is Verdict.UNKNOWN else (control.id,),
         )
@@ -233,6 +241,7 @@ def _control_points(controls: Iterable[Control]) -> Iterator[SubjectResult]:
                     subject=_finding_subject(control, finding),
                     verdict=Verdict.WAIVED if finding.waiver else Verdict.FAIL,
                     title=finding.message,
+                    workloads=(finding.object,),
                     tested_by=(control.id,),
                 )
 

@@ -195,14 +195,18 @@ def sample_files(run: Run, directory: Path) -> list[str]:
 
 def find_previous_run(file: Path, run: Run) -> Run | None:
     """Return the newest comparable run that shares a test with `run`, whose run.json is `file`, from beside it."""
+    return next((before for before in earlier_runs(file, run) if share_tests(before, run)), None)
+
+
+def earlier_runs(file: Path, run: Run) -> Iterator[Run]:
+    """Yield the readable runs beside `file` that are comparable with `run`, newest first."""
     file = file.absolute()
     in_run_directory = file.name == RUN_FILE
     siblings = file.parent.parent.glob(f"*/{RUN_FILE}") if in_run_directory else file.parent.glob("*.json")
     for sibling in sorted(siblings, key=_time_key, reverse=True)[:MAX_RUNS_SEARCHED]:
         with suppress(NoRunError):
-            if comparable(read_header(sibling), run) and share_tests(before := read_run(sibling), run):
-                return before
-    return None
+            if comparable(read_header(sibling), run):
+                yield read_run(sibling)
 
 
 def newest_headers(base: Path) -> Iterator[RunHeader]:

@@ -27,6 +27,7 @@ from evenkeel.base.result.model import (
 from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.reasons import ReasonCode
+from evenkeel.base.result.regressions import Regression
 from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.base.wording import INLINE_CODE as INLINE_CODE
 from evenkeel.base.wording import join_truncated
@@ -35,6 +36,7 @@ from evenkeel.base.wording import printable as printable
 from evenkeel.base.wording import strip_backticks as strip_backticks
 from evenkeel.report import conformance_wording, services
 
+MAX_REGRESSIONS = 3
 LAYERS = {
     "system": "System resource",
     "application": "Application",
@@ -349,7 +351,7 @@ def _describe_verdict(run: Run) -> str:
 
 
 def describe_diff(earlier: RunDiff) -> str:
-    """Summarize the changes since an earlier run in one sentence."""
+    """Summarize the changes since an earlier run, and what has changed around each new failure."""
     cell_changes = earlier.matrix_changes
     started = format_time(earlier.started)[:16]
     changed = []
@@ -364,7 +366,20 @@ def describe_diff(earlier: RunDiff) -> str:
         return f"Not compared: the run of {started} is not known to have any of these tests."
     unchanged = f"nothing is worse or better in the {count(earlier.shared or 0, 'test')} that both runs have"
     rest = f" Not compared: {count(earlier.unshared, 'test')} that only one of them has." if earlier.unshared else ""
-    return f"Since {started}: {', '.join(changed) or unchanged}.{rest}"
+    causes = [_describe_regression(regression) for regression in earlier.regressions[:MAX_REGRESSIONS]]
+    if more := earlier.regressions[MAX_REGRESSIONS:]:
+        causes.append(f"run.json has {count(len(more), 'more regression')}.")
+    return " ".join([f"Since {started}: {', '.join(changed) or unchanged}.{rest}", *causes])
+
+
+def _describe_regression(regression: Regression) -> str:
+    event = "has returned" if regression.has_returned else "is new"
+    opening = f"The failure of {regression.test} {event}; it last passed on {format_time(regression.last_passed)[:16]}."
+    if regression.changes is None:
+        return printable(opening)
+    if not regression.changes:
+        return printable(f"{opening} No recorded setting of its workloads or their dependencies has changed since.")
+    return printable(f"{opening} Changed since: {join_truncated(regression.changes, 5, between='; ')}.")
 
 
 def worst_outage(experiment: Experiment) -> str:

@@ -14,18 +14,21 @@ import msgspec
 from evenkeel.base.confidentiality import free_text, private_files
 from evenkeel.base.installation.version import own_version
 from evenkeel.base.result.model import Cluster, Origin, Profile, Run, State, Tool, add_seconds, timestamp
+from evenkeel.base.result.regressions import Inventory
 from evenkeel.base.result.verdict import summarize
 from evenkeel.report import changes, overwriting, runs
 from evenkeel.report.generated_tests import GeneratedTests
+lazy from evenkeel.report import regressions
 
 
 @dataclass(frozen=True)
 class RunHeader:
-    """The `cluster`, `profile` and `problems` of a run, as plain values that are not yet validated."""
+    """The `cluster`, `profile`, `problems` and `inventory` of a run, as plain values that are not yet validated."""
 
     cluster: Mapping[str, Any] = field(default_factory=dict)
     profile: Mapping[str, Any] = field(default_factory=dict)
     problems: Sequence[str] = ()
+    inventory: Inventory = field(default_factory=dict)
 
 
 class RunWriter:
@@ -79,6 +82,7 @@ class RunWriter:
             self.run.cluster = msgspec.convert(header.cluster, Cluster)
             self.run.profile = msgspec.convert(header.profile, Profile)
             self.run.problems = msgspec.convert(header.problems, list[str])
+            self.run.inventory = header.inventory
         except msgspec.ValidationError as error:
             self.add_error(f"the run's header does not match the schema of run.json: {error}")
 
@@ -128,7 +132,9 @@ class RunWriter:
         self.run.state = state
         self.run.finished = add_seconds(self.run.started, time.monotonic() - self._started_monotonic)
         if (earlier := self._earlier_run()) is not None:
-            self.run.diff_from_earlier = changes.diff_runs(earlier, self.run)
+            has_siblings = self._since is None and self.directory is not None and runs.is_run_directory(self.directory)
+            file = self.directory / runs.RUN_FILE if self.directory and has_siblings else None
+            self.run.diff_from_earlier = regressions.diff_with_causes(earlier, self.run, file)
         if self._tests is not None and self.run.plan is not None:  # a run without a plan may be running those tests
             self._tests.write(self.run)
             self._tests.remove_others(self.run)

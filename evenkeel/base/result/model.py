@@ -32,6 +32,7 @@ from evenkeel.base.result.matrix import Matrix as Matrix
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.reasons import ReasonCode, ReasonCodeField
+from evenkeel.base.result.regressions import Inventory, Regression
 from evenkeel.base.result.services import ServiceResult
 
 SCHEMA: Literal["evenkeel.run/v1"] = "evenkeel.run/v1"
@@ -513,6 +514,7 @@ class RunDiff(Struct, kw_only=True, frozen=True):
     better_tests: Annotated[list[str], Meta(description="faults and load tests with a better verdict now")] = []
     shared: Annotated[int | None, Meta(description="how many tests both runs have; null: not recorded")] = None
     unshared: Annotated[int, Meta(description="how many tests only one of the runs has")] = 0
+    regressions: Annotated[list[Regression], Meta(description="what fails now, and passed when it last ran")] = []
 
 
 class VerdictCounts(Struct, kw_only=True, frozen=True):
@@ -581,6 +583,10 @@ class Run(Struct, kw_only=True):
         Meta(description="those of the audited manifests or dumps; empty: a cluster or a snapshot"),
     ] = []
     profile: Profile = Profile()
+    inventory: Annotated[
+        Inventory,
+        Meta(description="by workload, the images and settings that bear on availability; `?`: it could not be read"),
+    ] = {}
     timings: Annotated[str, Meta(description="the cluster's timings: default or fast")] = ""
     strict: Annotated[bool, Meta(description="whether an `unknown` control fails the run")] = False
     controls: list[Control] = []

@@ -559,6 +559,7 @@ class ContainerStatus(Model):
 
     name: str = ""
     restart_count: int = 0
+    image_id: ImageReference = msgspec.field(default="", name="imageID")
     container_id: str = msgspec.field(default="", name="containerID")
     state: ContainerState = default_instance(ContainerState)
     last_state: ContainerState = default_instance(ContainerState)

@@ -8,8 +8,8 @@ from msgspec import Struct
 
 from evenkeel.base.result.model import Run
 from evenkeel.report import points
-from evenkeel.report.history.trends import Trend, compute_trends
 from evenkeel.report.points import Kind, TrackedSubject
+from evenkeel.report.trends import Trend, compute_trends
 
 
 class Failure(Struct, kw_only=True):

@@ -8,7 +8,8 @@ from statistics import median
 from evenkeel.base.confidentiality.own_files import Signature
 from evenkeel.report import page
 from evenkeel.report.history import wording
-from evenkeel.report.history.trends import History, Trend
+from evenkeel.report.history.series import History
+from evenkeel.report.trends import Trend
 
 MAX_ROWS = 100  # per list
 SIGNATURE = Signature(rb"\A<!doctype html>\n(<.*>\n){4,8}<title>History of [^<]*</title>\n<style>/\* The colours of ")

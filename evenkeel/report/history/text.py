@@ -8,9 +8,10 @@ from rich.text import Text
 
 from evenkeel.base.result.model import Verdict
 from evenkeel.report.history import wording
-from evenkeel.report.history.trends import History, Status, Trend
+from evenkeel.report.history.series import History
 from evenkeel.report.points import Kind, SubjectResult
 from evenkeel.report.terminal.console import STYLES, BufferedConsole, new_table
+from evenkeel.report.trends import Status, Trend
 from evenkeel.report.wording import count, duration, one_line
 
 MAX_ROWS = 20  # per list

@@ -6,9 +6,10 @@ from collections import Counter
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.model import State, Verdict
-from evenkeel.report.history import shift
-from evenkeel.report.history.trends import FAILING, History, Status, Trend
+from evenkeel.report import shift
+from evenkeel.report.history.series import History
 from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind
+from evenkeel.report.trends import FAILING, Status, Trend
 from evenkeel.report.wording import count, duration, one_line
 
 KIND_ORDER = (Kind.SCENARIO, Kind.FAULT, Kind.RECOVERY, Kind.CONTROL, Kind.FINDING)

@@ -9,10 +9,9 @@ from evenkeel.base.result.model import TESTS_LAYER, Control, Experiment, RunDiff
 from evenkeel.base.result.plan import PlannedTest, PlanResult
 from evenkeel.base.result.plan import Tested as Result
 from evenkeel.cli.report import app
-from evenkeel.report import changes, runs, wording
+from evenkeel.report import changes, runs, trends, wording
 from evenkeel.report.comparison import compare
 from evenkeel.report.evidence import retests
-from evenkeel.report.history import trends
 from evenkeel.report.history import wording as history_wording
 from evenkeel.report.points import Kind, SubjectResult, TrackedSubject
 from tests.report.history.synthetic_runs import history, nightly_run, replica_control, write_runs

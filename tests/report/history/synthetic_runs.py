@@ -24,8 +24,8 @@ from evenkeel.base.result.model import (
 )
 from evenkeel.base.result.verdict import summarize
 from evenkeel.report import runs
-from evenkeel.report.history import index, stores, trends
-from evenkeel.report.history.trends import History
+from evenkeel.report.history import index, series, stores
+from evenkeel.report.history.series import History
 
 FIRST_START = datetime(2026, 3, 1, 2, tzinfo=UTC)
 
@@ -93,8 +93,8 @@ def write_runs(directory: Path, nightly_runs: Iterable[Run]) -> Path:
 
 
 def history(directory: Path, nightly_runs: Iterable[Run] = (), **options: object) -> History:
-    """Write the runs into `directory` and return their history. `options` are passed to `trends.read`."""
+    """Write the runs into `directory` and return their history. `options` are passed to `series.read`."""
     with index.open_index(stores.open_store(str(write_runs(directory, nightly_runs)))) as run_index:
-        run_history = trends.read(run_index, **options)  # type: ignore[arg-type]
+        run_history = series.read(run_index, **options)  # type: ignore[arg-type]
     assert run_history is not None
     return run_history

@@ -6,7 +6,7 @@ import random
 
 import pytest
 
-from evenkeel.report.history import shift
+from evenkeel.report import shift
 
 RNG = random.Random(7)
 STABLE = [4 + RNG.gauss(0, 0.1) for _ in range(30)]

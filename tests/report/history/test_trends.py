@@ -6,8 +6,9 @@ from pathlib import Path
 
 from evenkeel.base.result.model import Verdict, Waiver
 from evenkeel.report.history import wording
-from evenkeel.report.history.trends import History, Status, Trend
+from evenkeel.report.history.series import History
 from evenkeel.report.points import Kind, TrackedSubject
+from evenkeel.report.trends import Status, Trend
 from tests.report.history.synthetic_runs import history, nightly_run, replica_control, takeover
 
 CART = "Deployment shop/cart"

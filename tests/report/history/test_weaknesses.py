@@ -14,8 +14,8 @@ from evenkeel.cli.report import app
 from evenkeel.report import merge, runs
 from evenkeel.report.evidence.retests import failures
 from evenkeel.report.history import wording
-from evenkeel.report.history.trends import Status
 from evenkeel.report.points import Kind
+from evenkeel.report.trends import Status
 from tests.report.history.synthetic_runs import history, nightly_run, replica_control, write_runs
 
 PASS, FAIL, UNKNOWN = Verdict.PASS, Verdict.FAIL, Verdict.UNKNOWN

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import msgspec
 
+from evenkeel.audit import inventory
 from evenkeel.audit.header import profile_header
 from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Scenario
@@ -39,7 +40,8 @@ def start_run(snapshot: Snapshot, settings: Settings) -> RunWriter:
     """Begin an empty run, in a new directory unless the settings name one. Raises `OSError` if that isn't writable."""
     directory = Path(settings.run_directory) if settings.run_directory else runs.new_run_directory()
     writer = RunWriter(directory, origin.collect())
-    writer.set_header(RunHeader(snapshot.cluster, profile_header(settings.load_profile())))
+    profile = settings.load_profile()
+    writer.set_header(RunHeader(snapshot.cluster, profile_header(profile), inventory=inventory.take(snapshot, profile)))
     writer.save()
     writer.mark_as_latest()
     writer.render()
