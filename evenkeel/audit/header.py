@@ -30,7 +30,8 @@ def run_header(opened: Input, part: Part | None = None) -> RunHeader:
     if part is not None:
         cluster["part"] = msgspec.to_builtins(part)
     problems = [str(problem) for problem in opened.new_problems()]
-    workloads = {} if opened.loaded_snapshot is None else inventory.take(opened.loaded_snapshot, opened.profile)
+    snapshot = opened.loaded_snapshot if part is None else None  # one team's run does not list the others' workloads
+    workloads = {} if snapshot is None else inventory.take(snapshot, opened.profile)
     return RunHeader(cluster, profile_header(opened.profile), problems, workloads)
 
 

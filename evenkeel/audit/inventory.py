@@ -40,7 +40,7 @@ def _settings(workload: Workload) -> dict[str, str]:
         "the spreading": _spreading,
         "the grace period": lambda workload: f"{workload.spec.grace_seconds} s",
     }
-    settings = {}
+    settings: dict[str, str] = {}
     for _, container in workload.containers:
         readers[f"the image digest of container {container.name}"] = partial(_digests, container=container.name)
         settings |= {f"{name} of container {container.name}": text for name, text in _of_container(container).items()}
@@ -103,9 +103,8 @@ def _helm_revision(workload: Workload) -> str:
     namespace = workload.annotations.get("meta.helm.sh/release-namespace", workload.namespace)
     deployed = {"owner": "helm", "name": release, "status": "deployed"}.items()
     secrets = workload.snapshot.list_in_namespace(Secret, namespace)
-    return (
-        _joined(secret.labels.get("version", "") for secret in secrets if deployed <= secret.labels.items()) or UNREAD
-    )
+    versions = (secret.labels.get("version", "") for secret in secrets if deployed <= secret.labels.items())
+    return _joined(versions) or UNREAD
 
 
 def _autoscaler(workload: Workload) -> str:
@@ -121,12 +120,11 @@ def _update_strategy(workload: Workload) -> str:
 
 
 def _budgets(workload: Workload) -> str:
-    specs = [budget.spec for budget in workload.budgets]
     return _joined(
-        f"minAvailable {spec.min_available}"
-        if spec.max_unavailable is None
-        else f"maxUnavailable {spec.max_unavailable}"
-        for spec in specs
+        f"{name} {value}"
+        for spec in (budget.spec for budget in workload.budgets)
+        for name, value in (("minAvailable", spec.min_available), ("maxUnavailable", spec.max_unavailable))
+        if value is not None
     )
 
 

@@ -32,7 +32,7 @@ class Kind(StrEnum):
     FINDING = "finding"
 
 
-class TrackedSubject(Struct, frozen=True, order=True):
+class TrackedSubject(Struct, frozen=True, order=True, gc=False, cache_hash=True):
     """The identity of a tracked result, which is stable across runs.
 
     Examples of `name` and `part`: `shop/cart` and `node`; `F-10 master-power-cut` and `api-write out`; `APP-01` and an
@@ -44,7 +44,7 @@ class TrackedSubject(Struct, frozen=True, order=True):
     part: str = ""
 
 
-class SubjectResult(Struct, frozen=True, kw_only=True, omit_defaults=True):
+class SubjectResult(Struct, frozen=True, kw_only=True, omit_defaults=True, gc=False):
     """The result for one subject in one run. `title` is for display; `budget_s` is the limit of a recovery time."""
 
     subject: TrackedSubject

@@ -34,17 +34,13 @@ def recorded(name="web", *, revision=6, template="aaa", digest="sha256:1", unrea
     """Return the inventory of a cluster with one Deployment, which Helm has installed."""
     labels = {"app": name, "pod-template-hash": template}
     spec = {"containers": [deepcopy(CONTAINER) | container]}
+    release = {"owner": "helm", "name": name}
     objects = [
         ("apps/v1", "Deployment", name, {"annotations": {"meta.helm.sh/release-name": name}}),
         ("apps/v1", "ReplicaSet", f"{name}-{template}", owned_by("Deployment", name)),
         ("v1", "Pod", f"{name}-0", {"labels": labels} | owned_by("ReplicaSet", f"{name}-{template}")),
-        ("v1", "Secret", "old", {"labels": {"owner": "helm", "name": name, "status": "superseded", "version": "1"}}),
-        (
-            "v1",
-            "Secret",
-            "new",
-            {"labels": {"owner": "helm", "name": name, "status": "deployed", "version": str(revision)}},
-        ),
+        ("v1", "Secret", "old", {"labels": release | {"status": "superseded", "version": "1"}}),
+        ("v1", "Secret", "new", {"labels": release | {"status": "deployed", "version": str(revision)}}),
     ]
     bodies = {
         "Deployment": {"spec": {"replicas": 2, "template": {"metadata": {"labels": labels}, "spec": spec}}},
