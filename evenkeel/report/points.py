@@ -15,6 +15,7 @@ from msgspec import Struct, structs
 
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
 from evenkeel.base.result.model import TESTS_LAYER, Control, Experiment, Finding, Run, Verdict
+from evenkeel.base.result.plan import Omission, PlanResult
 from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.report import changes, comparison, matrix
 
@@ -140,17 +141,17 @@ def _fault_points(run: Run) -> Iterator[SubjectResult]:
     to_fix = [weakness for weakness in (run.plan.weaknesses if run.plan else ()) if not weakness.accepted_by]
     explained = {index for weakness in to_fix for index in weakness.experiments}
     failed_tests = {control.id for control in run.controls if control.verdict is Verdict.FAIL}
+    services = _measured_services(run.plan) if run.plan else []  # only a plan looks for weaknesses
     for index, experiment in enumerate(run.experiments):
         name = changes.identity(experiment)
-        # Only a plan looks for weaknesses.
-        is_retest = run.plan is not None and experiment.verdict in _CONCLUSIVE and not experiment.stop_reason
+        is_retest = experiment.verdict in _CONCLUSIVE and not experiment.stop_reason
         yield SubjectResult(
             subject=TrackedSubject(Kind.FAULT, name),
             verdict=experiment.verdict,
             title=experiment.title,
             workloads=_workloads_of([experiment]),
             is_explained=index in explained or experiment.test in failed_tests,
-            retests=(name,) if is_retest else (),
+            retests=tuple(_test_on(name, service) for service in services if is_retest),
         )
         if not experiment.proof.proven:
             continue  # the measurements cannot be attributed to an unverified fault
@@ -167,6 +168,13 @@ def _fault_points(run: Run) -> Iterator[SubjectResult]:
         yield SubjectResult(subject=subject, verdict=Verdict.PASS, seconds=mean(seconds), budget_s=limits_s[subject])
 
 
+def _measured_services(plan: PlanResult) -> list[str]:
+    """Return the services whose tests all have a result. A fault can pass with too few requests to show a weakness."""
+    in_doubt = {each.test.service for each in plan.untested if each.omission is Omission.NOT_MEASURED}
+    in_doubt |= {each.test.service for each in plan.tested if each.verdict is Verdict.UNKNOWN}
+    return sorted({each.test.service for each in plan.tested} - in_doubt)
+
+
 def _weakness_points(run: Run) -> Iterator[SubjectResult]:
     """A weakness is tested by the fault that first revealed it, and by its generated test."""
     if run.plan is None:
@@ -174,7 +182,7 @@ def _weakness_points(run: Run) -> Iterator[SubjectResult]:
     for weakness in (*run.plan.weaknesses, *run.plan.unconfirmed):
         verdict = Verdict.WAIVED if weakness.accepted_by else Verdict.FAIL
         faults = [
-            changes.identity(experiment)
+            _test_on(changes.identity(experiment), weakness.service)
             for index, experiment in enumerate(run.experiments)
             if index in weakness.experiments
         ]
@@ -217,9 +225,9 @@ def _workloads_of(experiments: Iterable[Experiment]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(filter(None, names)))
 
 
-def _test_on(function: str, workload: str) -> str:
-    """Identify a generated test wherever the user has put it. Its name alone may lack the namespace."""
-    return f"{function} on {workload}"
+def _test_on(test: str, subject: str) -> str:
+    """Identify a fault or a generated test together with what it tests. A test's name may lack the namespace."""
+    return f"{test} on {subject}"
 
 
 def _control_points(run: Run) -> Iterator[SubjectResult]:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from itertools import takewhile
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -11,17 +12,22 @@ from evenkeel.base.result.model import TESTS_LAYER, Run, RunDiff, Verdict
 from evenkeel.base.result.regressions import HELM_REVISION, POD_TEMPLATE, UNREAD, Regression
 from evenkeel.report import changes, points, runs
 from evenkeel.report.points import Kind, TrackedSubject
-from evenkeel.report.trends import Status, compute_trends
+from evenkeel.report.trends import Status, Trend, compute_trends
 
 
 def diff_with_causes(previous: Run, run: Run, file: Path | None) -> RunDiff:
     """Compare `run` with the `previous` one. If something has begun to fail, also read the runs beside its `file`."""
     diff = changes.diff_runs(previous, run)
-    is_of_manifests = run.coverage is not None
-    if is_of_manifests or _failing(run) <= _failing(previous):
+    failing = _failing(run) if run.coverage is None else set()  # an audit of manifests has its own comparison
+    if not failing:
         return diff
-    earlier = [previous] if file is None else [*runs.earlier_runs(file, run)]
-    return replace(diff, regressions=list(_regressions([*reversed(earlier), run])))
+    older = iter([previous]) if file is None else runs.earlier_runs(file, run)
+    # A run since the previous one may have closed a weakness, although it shares no test with this one.
+    series = [run, *takewhile(lambda each: each.id != previous.id, older), previous]
+    if not _begun(series[::-1], failing):
+        return diff
+    series = [*series, *older][::-1]
+    return replace(diff, regressions=list(_regressions(series, _begun(series, failing))))
 
 
 def _failing(run: Run) -> set[TrackedSubject]:
@@ -34,22 +40,23 @@ def _failing(run: Run) -> set[TrackedSubject]:
     return {subject for subject in subjects if subject.name not in hidden.get(subject.kind, ())}
 
 
-def _regressions(series: Sequence[Run]) -> Iterator[Regression]:
-    run, failing = series[-1], _failing(series[-1])
-    for trend in compute_trends([points.extract(each) for each in series]):
-        if trend.subject in failing and trend.status in (Status.NEW, Status.RETURNED) and (point := trend.last):
-            passes = (
-                each
-                for each, result in zip(series[::-1], trend.history[::-1], strict=True)
-                if result and result.verdict in (Verdict.PASS, Verdict.ADVICE)
+def _begun(series: Sequence[Run], failing: Collection[TrackedSubject]) -> list[Trend]:
+    """Return the trends of those among `failing` that are new or have returned in the last run of `series`."""
+    trends = compute_trends([points.extract(each) for each in series])
+    return [trend for trend in trends if trend.subject in failing and trend.status in (Status.NEW, Status.RETURNED)]
+
+
+def _regressions(series: Sequence[Run], trends: Iterable[Trend]) -> Iterator[Regression]:
+    for trend in trends:
+        results = zip(series, trend.history, strict=True)
+        passes = [each for each, result in results if result and result.verdict in (Verdict.PASS, Verdict.ADVICE)]
+        if passes and trend.last:
+            yield Regression(
+                test=f"{trend.subject.name} {trend.subject.part}".strip(),
+                has_returned=trend.status is Status.RETURNED,
+                last_passed=passes[-1].started,
+                changes=_changes(passes[-1], series[-1], trend.last.workloads),
             )
-            if before := next(passes, None):
-                yield Regression(
-                    test=f"{trend.subject.name} {trend.subject.part}".strip(),
-                    has_returned=trend.status is Status.RETURNED,
-                    last_passed=before.started,
-                    changes=_changes(before, run, point.workloads),
-                )
 
 
 def _changes(before: Run, run: Run, workloads: Iterable[str]) -> list[str] | None:

@@ -369,6 +369,8 @@ def describe_diff(earlier: RunDiff) -> str:
     causes = [_describe_regression(regression) for regression in earlier.regressions[:MAX_REGRESSIONS]]
     if more := earlier.regressions[MAX_REGRESSIONS:]:
         causes.append(f"run.json has {count(len(more), 'more regression')}.")
+    if causes and not changed:  # a run in between had fixed them
+        return " ".join(causes)
     return " ".join([f"Since {started}: {', '.join(changed) or unchanged}.{rest}", *causes])
 
 

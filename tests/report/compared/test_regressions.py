@@ -17,7 +17,7 @@ from evenkeel.kube.snapshot import manifests
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.report import regressions, runs, wording
 from tests.report.history.synthetic_runs import write_runs
-from tests.report.history.test_weaknesses import FAIL, PASS, audit, proved
+from tests.report.history.test_weaknesses import FAIL, PASS, audit, generated_test_passed, proved
 
 SECRET = "hunter2"
 CONTAINER = {
@@ -115,6 +115,12 @@ def test_a_dependency_counts_and_a_neighbour_does_not(tmp_path):
 
 def test_a_failure_that_goes_on_is_no_regression(tmp_path):
     assert diff_of(tmp_path / "a", proved(0, PASS), proved(1, FAIL), proved(2, FAIL)).regressions == []
+
+
+def test_a_weakness_returns_after_its_generated_test_has_closed_it(tmp_path):
+    diff = diff_of(tmp_path, proved(0, FAIL), generated_test_passed(1), proved(2, FAIL))
+    assert [regression.has_returned for regression in diff.regressions] == [True]
+    assert "nothing is worse" not in wording.describe_diff(diff)
 
 
 def test_the_inventory_has_no_secret():

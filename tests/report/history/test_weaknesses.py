@@ -8,7 +8,7 @@ from typer.testing import CliRunner
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.model import Experiment, Profile, Verdict
-from evenkeel.base.result.plan import PlannedTest, PlanResult, Weakness, WeaknessKind
+from evenkeel.base.result.plan import Omission, PlannedTest, PlanResult, Untested, Weakness, WeaknessKind
 from evenkeel.base.result.plan import Tested as Result
 from evenkeel.cli.report import app
 from evenkeel.report import merge, runs
@@ -19,6 +19,7 @@ from evenkeel.report.trends import Status
 from tests.report.history.synthetic_runs import history, nightly_run, replica_control, write_runs
 
 PASS, FAIL, UNKNOWN = Verdict.PASS, Verdict.FAIL, Verdict.UNKNOWN
+ROLLOUT = PlannedTest("shop/web", Scenario.ROLLOUT)
 GENERATED = "regressions/test_web_cut_at_shutdown.py::test_web_cut_at_shutdown"
 
 
@@ -83,10 +84,19 @@ def test_its_generated_test_closes_a_weakness(tmp_path, day):
         proved(1, PASS, "blog/web"),
         proved(1, FAIL, is_confirmed=False),
         replace(proved(1, PASS), plan=None),
+        replace(proved(1, PASS), plan=PlanResult(untested=[Untested(ROLLOUT, Omission.NOT_MEASURED, "")])),
         generated_test_passed(1, "blog/web"),
         generated_test_passed(1, fault=UNKNOWN),
     ],
-    ids=["no result", "another service", "seen once", "not looked for", "a namesake", "not measured"],
+    ids=[
+        "no result",
+        "another service",
+        "seen once",
+        "not looked for",
+        "too few requests",
+        "a namesake",
+        "not measured",
+    ],
 )
 def test_nothing_else_closes_it(tmp_path, later):
     nights = [proved(0, FAIL), later]
