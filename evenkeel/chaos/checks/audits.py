@@ -148,7 +148,9 @@ def controls() -> list[Control]:
     return [
         control
         for control in all_controls
-        if control.layer in READ_ONLY_SUITES and available.issuperset(signature(control.function).parameters)
+        if control.layer in READ_ONLY_SUITES
+        and control.set != "conformance"
+        and available.issuperset(signature(control.function).parameters)
     ]
 
 

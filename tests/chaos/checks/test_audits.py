@@ -177,7 +177,8 @@ def test_findings_in_the_run_namespace_are_ignored(profile: Profile) -> None:
 def test_audit_includes_every_read_only_control_of_the_cluster() -> None:
     audited = {c.id for c in audits.controls()}
     read_only = {c.id for c in catalogue.all_controls().values() if c.layer in READ_ONLY_SUITES}
-    assert read_only - audited == {"APP-36", "LCM-25"}  # they need the findings and waivers of a run
+    of_a_whole_run, of_the_core = {"APP-36", "LCM-25"}, {"APP-101", "APP-102", "APP-103"}
+    assert read_only - audited == of_a_whole_run | of_the_core
 
 
 @pytest.mark.parametrize(("restarts_before", "attributed"), [(3, False), (0, True)])

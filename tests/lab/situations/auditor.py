@@ -50,7 +50,8 @@ def changes(before: Mapping[str, ControlResult], now: Mapping[str, ControlResult
 
 def _is_comparable(control: Control) -> bool:
     """Return whether the control evaluates the cluster, not the run, and is deterministic."""
-    return control.layer in AUDITS and not control.last and control.id not in NONDETERMINISTIC | NOT_FOLLOWED
+    is_of_audit = control.layer in AUDITS and control.set != "conformance"
+    return is_of_audit and not control.last and control.id not in NONDETERMINISTIC | NOT_FOLLOWED
 
 
 class Auditor:
