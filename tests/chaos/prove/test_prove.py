@@ -52,6 +52,7 @@ def exit_code(findings: Findings, *untested: Untested, named: bool = False) -> i
 def plan_run_with(findings: Findings, directory: Path) -> Mock:
     plan_run = Mock(findings=findings, scope=Scope(service="shop/cart"), observations=None, problems=[])
     plan_run.estimates.snapshot.cluster = {"name": "prod", "provider": "kubeconfig"}
+    plan_run.estimates.snapshot.live = False  # so it has no inventory
     plan_run.estimates.matrix = Matrix(rows=[SHOP.services["shop/cart"].row])
     plan_run.settings = Settings(profile="kubeadm", run_directory=str(directory))
     plan_run.plan = Plan([], [])
