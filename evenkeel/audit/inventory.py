@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
 
+from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile import Profile
 from evenkeel.base.result.regressions import HELM_REVISION, POD_TEMPLATE, UNREAD, Inventory
 from evenkeel.kube.objects.cluster import Secret
@@ -49,7 +50,7 @@ def _settings(workload: Workload) -> dict[str, str]:
             settings[name] = str(read(workload) or "")
         except Unreadable, InvalidValueError:
             settings[name] = UNREAD
-    return {name: text for name, text in settings.items() if text}
+    return {name: redact.text(text) for name, text in settings.items() if text}
 
 
 def _of_container(container: Container) -> dict[str, str]:
