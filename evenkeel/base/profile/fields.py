@@ -18,6 +18,7 @@ from evenkeel.base.profile import stock
 from evenkeel.base.profile.addresses import SERVICE, TEMPLATE, services_in
 from evenkeel.base.profile.behavior import Behavior
 from evenkeel.base.profile.environments import DeclaredEnvironment
+from evenkeel.base.profile.night import Night
 from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.profile.section import Section, matches_any_glob
 from evenkeel.base.profile.tiers import Tier, resolve, tier_of
@@ -522,7 +523,9 @@ class Profile(Section, frozen=True):
     probes: Mapping[ServiceName, Annotated[tuple[Probe, ...], Meta(min_length=1)]] = {}
     """Real requests, by NAMESPACE/SERVICE. The default is `GET /`, or else a health check."""
     accept_untested: tuple[str, ...] = ()
-    """Globs of NAMESPACE/NAME: Services and workloads that a run with faults may leave untested, and still pass."""
+    """What a run with faults may leave untested, and still pass: globs of NAMESPACE/NAME for Services and workloads, or
+    of the name of one test, such as "shop/web dns"."""
+    night: Night = Night()
     behavior: Mapping[str, Behavior] = {}
     """What no manifest shows, by a glob of NAMESPACE/NAME for Services or workloads."""
     waivers: tuple[Waiver, ...] = ()

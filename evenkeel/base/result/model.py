@@ -425,6 +425,14 @@ class Corroboration(Struct, kw_only=True, frozen=True):
     observations: list[PrometheusObservation] = field(default_factory=list, name="statements")
 
 
+class Alert(Struct, kw_only=True, frozen=True):
+    """An alert that became active during a fault. Times are seconds since the injection."""
+
+    name: Annotated[str, Meta(examples=["TargetDown"])]
+    pending_s: Annotated[float | None, Meta(description="when it became pending; null: it was not seen so")] = None
+    firing_s: Annotated[float | None, Meta(description="when it fired; null: it did not")] = None
+
+
 class Experiment(Struct, kw_only=True):
     """The result of one fault, from before its injection until the cluster was healthy again."""
 
@@ -481,6 +489,7 @@ class Experiment(Struct, kw_only=True):
     leaders: list[Leadership] = []
     dependencies: Annotated[list[DependencyOutcome], Meta(description="one for each edge that the fault hit")] = []
     corroboration: Corroboration = Corroboration()
+    alerts: Annotated[list[Alert] | None, Meta(description="those that became active; null: none were read")] = None
     history: Annotated[str | None, Meta(description="the file beside run.json for `evenkeel report judge`")] = None
     test: Annotated[
         str,
@@ -591,6 +600,9 @@ class Run(Struct, kw_only=True):
     strict: Annotated[bool, Meta(description="whether an `unknown` control fails the run")] = False
     controls: list[Control] = []
     passed_tests: Annotated[list[str], Meta(description="the names of the user's own pytest tests that passed")] = []
+    skipped_tests: Annotated[
+        dict[str, str], Meta(description="those that were skipped or failed as expected, each with the reason")
+    ] = {}
     experiments: list[Experiment] = []
     services: Annotated[list[ServiceResult], Meta(description="those of the plan and of all experiments")] = []
     loads: list[Load] = []
