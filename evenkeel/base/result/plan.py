@@ -67,6 +67,7 @@ class Tested(Struct, kw_only=True, frozen=True):
     at: Timestamp
     verdict: Verdict
     revision: Annotated[str, Meta(description="a hash of the workloads; the result expires when it changes")]
+    experiments: Annotated[tuple[int, ...], Meta(description="the indexes in `experiments` of its faults")] = ()
 
 
 class Omission(StrEnum):
@@ -90,6 +91,7 @@ class Untested(Struct, frozen=True):
     test: PlannedTest = field(name="subject")
     omission: Omission
     reason: str
+    experiments: Annotated[tuple[int, ...], Meta(description="the indexes of the faults that tried to test it")] = ()
 
 
 class Invariant(StrEnum):

@@ -79,6 +79,7 @@ class Findings:
     _unclear: set[PlannedTest] = field(default_factory=set)  # their fault was overloaded, starved or disturbed
     _attempts: Counter[PlannedTest] = field(default_factory=Counter)
     _disturbed: Counter[PlannedTest] = field(default_factory=Counter)  # faults during which others changed the victim
+    _faults: dict[PlannedTest, tuple[int, ...]] = field(default_factory=dict)  # their indexes in `experiments`
     _measured_cells: dict[PlannedTest, Cell] = field(default_factory=dict)
 
     @property
@@ -104,8 +105,8 @@ class Findings:
             for omitted in untested
         ]
         return PlanResult(
-            tested=list(self.tested.values()),
-            untested=untested,
+            tested=[replace(each, experiments=self._faults.get(test, ())) for test, each in self.tested.items()],
+            untested=[replace(each, experiments=self._faults.get(each.test, ())) for each in untested],
             weaknesses=self.weaknesses.merged(),
             unconfirmed=self.weaknesses.unconfirmed(untested),
             notes=list(notes),
@@ -177,6 +178,7 @@ class Findings:
         """
         if len(fault.victims) == 1:
             self._attempts.update(fault.tests)
+        self._faults |= {test: (*self._faults.get(test, ()), len(self._results)) for test in fault.tests}
         tested_by_own_probes = {
             service.name: service.detail for service in shown.measured.services if service.evidence is Evidence.TESTED
         }
