@@ -26,7 +26,7 @@ def make(
 
     It contains a summary for readers who do not know Kubernetes, the raw measurements and checksums.
 
-    The summary lists the waivers, and each failure with the later test that passed.
+    The summary has a row for each test, with its failures and their verified fixes, and lists the waivers.
     """
     from evenkeel.base.result.model import timestamp
     from evenkeel.report.evidence import bundle

@@ -155,9 +155,9 @@ def summary(run: Run, prefix: str) -> str:
     lines += _section("Other faults that did not pass", list(_fault_lines(run.experiments, planned)))
     lines += traffic_section(run.experiments)
     total = len(planned.tested) + len(planned.untested)
-    kinds = Counter(test.test.stage or test.test.column for test in planned.tested)
+    kinds = Counter(each.test.stage or each.test.column for each in planned.tested if each.verdict is not UNKNOWN)
     tested = ", ".join(f"{number} {kind}" for kind, number in kinds.items())
-    lines += ["", f"{faults} made {len(planned.tested)} of {total} tests{tested and ': '}{tested}."]
+    lines += ["", f"{faults} made {kinds.total()} of {total} tests{tested and ': '}{tested}."]
     lines += [services.summary(run.services, prefix)] if run.services else []
     lines += filter(None, [describe_prometheus(run.experiments)])
     lines += [describe_diff(run.diff_from_earlier)] if run.diff_from_earlier else []

@@ -68,10 +68,10 @@ def show(
 
 
 def _read_to_show(file: Path) -> Run:
-    """Read a run. One that does not say which tests it was compared on is compared again, with the runs beside it."""
+    """Read a run. One that does not record what became of its tests is compared again, with the runs beside it."""
     run = runs.read_run(file)
     diff = run.diff_from_earlier
-    if diff is not None and diff.shared is None and (earlier := runs.find_previous_run(file, run)) is not None:
+    if diff is not None and diff.tests is None and (earlier := runs.find_previous_run(file, run)) is not None:
         run.diff_from_earlier = regressions.diff_with_causes(earlier, run, file)
     return run
 
@@ -119,7 +119,7 @@ def compare(
 ) -> None:
     """Compare two runs, or a run with the previous one of its cluster.
 
-    Shows changed controls and findings, and the outages, leader takeovers and recovery steps of each fault.
+    Shows changed tests and findings, and the outages, leader takeovers and recovery steps of each fault.
     """
     from evenkeel.report.comparison import compare
     from evenkeel.report.terminal.comparison_text import FORMATS
@@ -158,11 +158,11 @@ def join(
         typer.Option(metavar="DIR", help="Directory for the joined run; default: a new one."),
     ] = None,
 ) -> None:
-    """Merge runs of the same cluster into one run with one report.
+    """Merge runs of one cluster, or the parts of a night, into one run with one report.
 
     A control that was evaluated several times gets its worst verdict.
 
-    The exit code is the worst of the runs, or 1 if one did not end.
+    The exit code is the worst of the runs, or 1 if one did not end. A night that lacks a namespace gets 5.
     """
     from evenkeel.cli.audit_output import summary
     from evenkeel.report import merge
@@ -176,6 +176,8 @@ def join(
             exit_with_error(f"--out {out}: the joined run would replace one of its parts{OUTPUT_PATH_HINT}")
         directory = out or runs.new_run_directory()
         run = merge.join(source_runs, runs.id_for_directory(directory))
+        if runs.is_run_directory(directory) and (earlier := runs.find_previous_run(directory / runs.RUN_FILE, run)):
+            run.diff_from_earlier = regressions.diff_with_causes(earlier, run, directory / runs.RUN_FILE)
         overwriting.check(directory)
         private_files.make_directory(directory)
         parents = {file.parent for file in files}

@@ -11,16 +11,18 @@ from __future__ import annotations
 
 import json
 import uuid
+from collections.abc import Sequence
 from datetime import datetime, timedelta
 from typing import Any
 
 import msgspec
-from allure_commons.model2 import Label, Parameter, Status, StatusDetails, TestResult, TestStepResult
+from allure_commons.model2 import Label, Status, StatusDetails, TestResult, TestStepResult
 from attr import asdict
 
-from evenkeel.base.result.model import Control, Experiment, Load, RequestResult, Run, State, Verdict, parse_timestamp
-from evenkeel.report import services, wording
+from evenkeel.base.result.model import Control, Experiment, Load, RequestResult, Run, Verdict, parse_timestamp
+from evenkeel.report import results, services, wording
 from evenkeel.report.markdown import prose
+from evenkeel.report.results import MAX_FINDINGS, TestKind
 
 STATUS = {
     Verdict.PASS: Status.PASSED,
@@ -37,23 +39,26 @@ CATEGORIES = [
     {"name": "Waived", "matchedStatuses": [Status.SKIPPED], "messageRegex": "waived: .*"},
     {"name": "Not applicable", "matchedStatuses": [Status.SKIPPED], "messageRegex": "not applicable: .*"},
 ]
-MAX_FINDINGS = 200
+_EPICS = {TestKind.LOAD: "Load", TestKind.OWN: "Own tests"}
 _UUID_NAMESPACE = uuid.uuid5(uuid.NAMESPACE_DNS, "evenkeel.dev")
 
 
 def render(run: Run) -> dict[str, bytes]:
     """Return the files of a results directory, by name.
 
-    Ids depend only on the run and the control, so rendering again replaces the files. `historyId` links the results of
-    one control across runs.
+    Ids depend only on the run and the test, so rendering again replaces the files. `historyId` links the results of
+    one test across runs.
     """
     files = metadata_files(run)
-    results = [control_result(run, control) for control in services.with_controls(run)]
-    results += [_experiment_result(run, experiment) for experiment in run.experiments]
-    if run.state is not State.FINISHED or (run.plan is not None and not run.plan.complete):
-        names = {"name": "the run is complete", "fullName": "evenkeel.run.complete"}
-        results.append(_result(run, Verdict.UNKNOWN, wording.headline(run), {"epic": "Run"}, **names))
-    for index, result in enumerate(results):
+    tests = results.of_run(run)
+    entries = [
+        control_result(run, test.control) if test.control and test.kind is TestKind.CONTROL else _test_result(run, test)
+        for test in tests
+    ]
+    if lines := results.other_obstacles(run, tests):
+        names = {"name": "the run is complete", "fullName": "evenkeel.run.complete", "trace": "\n".join(lines[1:])}
+        entries.append(_result(run, Verdict.UNKNOWN, lines[0], {"epic": "Run"}, **names))
+    for index, result in enumerate(entries):
         name = wording.printable(result.fullName)
         result.uuid = str(uuid.uuid5(_UUID_NAMESPACE, f"{run.id} {index} {name}"))
         result.historyId = result.testCaseId = uuid.uuid5(
@@ -101,8 +106,7 @@ def _result(run: Run, verdict: Verdict, message: str, labels: dict[str, str], **
 def control_result(run: Run, control: Control) -> Any:
     """Return a control as an Allure `TestResult` with its labels, description and findings."""
     start = parse_timestamp(run.started)  # a control's own start is not recorded: only its duration is meaningful
-    epic = "Faults" if control.layer == services.LAYER else "Audit"
-    labels = {"epic": epic, "feature": wording.layer_title(control.layer), "layer": control.layer, "tag": control.id}
+    labels = {"epic": "Audit", "feature": wording.layer_title(control.layer), "layer": control.layer, "tag": control.id}
     labels |= {"family": control.id.partition("-")[0], "source": control.source}
     sections = {
         "Why": control.why,
@@ -127,30 +131,27 @@ def control_result(run: Run, control: Control) -> Any:
     return result
 
 
-def _experiment_result(run: Run, experiment: Experiment) -> Any:
-    labels = {
-        "epic": "Faults",
-        "feature": experiment.fault,
-        "layer": "recovery",
-        "tag": experiment.fault or "experiment",
-    }
-    parameters = {
-        "target": experiment.target,
-        "driver": experiment.driver,
-        "timings": run.timings,
-    }
-    start = experiment.started or run.started
+def _test_result(run: Run, test: results.TestResult) -> Any:
+    """Return a test that is no control. The phases of its only fault, or else its faults, are its steps."""
+    fault = test.faults[0].fault if test.faults else ""
+    labels = {"epic": _EPICS.get(test.kind, "Faults"), "feature": ", ".join(test.services) or fault, "tag": fault}
+    measurements: Sequence[Experiment | Load] = [test.load] if test.load else test.faults
+    is_one_fault = test.kind is TestKind.FAULT and len(test.faults) == 1
+    start = parse_timestamp(next((each.started for each in measurements if each.started), run.started))
+    message, _, trace = test.message.partition("\n")
+    sections = {"What": test.title, "Limit": test.limit, "Measured": test.measured}
     return _result(
         run,
-        experiment.verdict,
-        wording.outcome(experiment),
-        {**labels, "severity": "critical"},
-        name=f"{experiment.fault} {experiment.title or experiment.name}",
-        fullName=f"evenkeel.experiment.{experiment.name}.{experiment.target}",
-        start=_at(start),
-        stop=_at(experiment.finished or start),
-        steps=_steps(experiment),
-        parameters=[Parameter(name=name, value=value) for name, value in parameters.items() if value],
+        test.verdict,
+        message,
+        {**labels, "layer": "elasticity" if test.load else "recovery", "severity": "critical"},
+        name=test.name,
+        fullName=f"evenkeel.{test.kind}.{test.name}",
+        trace=trace,
+        start=_ms(start),
+        stop=_ms(start + timedelta(seconds=test.seconds)),
+        description="\n\n".join(f"**{name}:** {prose(text)}" for name, text in sections.items() if text),
+        steps=_steps(test.faults[0]) if is_one_fault else list(map(measurement_step, measurements)),
     )
 
 
@@ -219,6 +220,7 @@ def _environment(run: Run) -> str:
         "Nodes": str(len(run.cluster.nodes)),
         "Profile": run.profile.name,
         "Timings": run.timings,
+        "Services": services.summary(run.services),
         "Evenkeel": run.tool.version,
         "PrivateText": run.private_text,
     }

@@ -20,7 +20,7 @@ import pytest
 from allure_commons.model2 import Attachment, Label, Link, Status, StatusDetails
 
 from evenkeel.base.confidentiality import free_text, private_files, redact
-from evenkeel.base.result.model import Control, Experiment, Load, State
+from evenkeel.base.result.model import Control, Experiment, Load, State, Summary
 from evenkeel.report import allure, failed_tests, overwriting, timeline, wording
 from evenkeel.report.recorder import MEASUREMENT_PROPERTIES, Recorder
 
@@ -66,7 +66,15 @@ class AllureResults:
         self._recorder.assemble()
         state = State.INTERRUPTED if exitstatus == pytest.ExitCode.INTERRUPTED else State.FINISHED
         uncollected = msgspec.structs.replace(
-            self._recorder.run, controls=self._uncollected, experiments=[], state=state
+            self._recorder.run,
+            controls=self._uncollected,
+            experiments=[],
+            loads=[],
+            plan=None,
+            passed_tests=[],
+            skipped_tests={},
+            state=state,
+            summary=Summary(),
         )
         for name, content in allure.render(uncollected).items():
             file = self._directory / name

@@ -13,24 +13,39 @@ from collections.abc import Iterator, Sequence
 
 from msgspec import Struct, field
 
-from evenkeel.base.result.model import Change, Check, Experiment, Run, Verdict
-from evenkeel.report import changes, matrix
-from evenkeel.report.changes import ControlChange, FindingChange
+from evenkeel.base.result.cell_comparison import Direction
+from evenkeel.base.result.cell_comparison import compare as compare_cells
+from evenkeel.base.result.matrix import Cell
+from evenkeel.base.result.matrix import Row as MatrixRow
+from evenkeel.base.result.measurement import is_node_or_zone
+from evenkeel.base.result.model import Change, Experiment, Finding, Run, Verdict
+from evenkeel.report import matrix, points, results, trends
+from evenkeel.report.points import Kind
+from evenkeel.report.timings import NOT_SEEN, Timing, timings
+from evenkeel.report.trends import Status, Trend
 
 DURATION_KINDS = ("outage", "time", "step")
 NOT_RUN = "not run"
-NOT_SEEN = "not seen"
+CHANGE_KINDS = ("worse", "better", "not run before", NOT_RUN)
+_CHANGES = {Status.NEW: "worse", Status.UNKNOWN: "worse", Status.FIXED: "better", Status.ACCEPTED: "better"}
+_FINDING_CHANGES = {Status.NEW: "new", Status.FIXED: "fixed"}
 
 
-class Timing(Struct, frozen=True, kw_only=True):
-    """A duration measured in one run. `seconds` is None if it was not observed or not part of the run."""
+class ControlChange(Struct, frozen=True, kw_only=True):
+    """A test whose verdict changed, or that only one of the runs has. Single faults are compared by their durations."""
 
-    seconds: float | None = None
-    error_s: float = 0.0
-    budget_s: float | None = None
-    verdict: Verdict | None = None  # None: there is no limit
-    cut_short: bool = False  # `seconds` is a lower bound
-    missing_reason: str = field(default="", name="missing")
+    kind: str  # one of `CHANGE_KINDS`
+    control: str
+    title: str
+    verdicts: tuple[Verdict | None, Verdict | None]
+
+
+class FindingChange(Struct, frozen=True, kw_only=True):
+    """A finding or weakness that only one of the runs has, although both looked for it."""
+
+    kind: str  # "new", "fixed"
+    control: str
+    finding: Finding
 
 
 class Row(Struct, frozen=True, kw_only=True):
@@ -103,24 +118,90 @@ def compare(old_run: Run, new_run: Run, names: tuple[str, str] = ("", "")) -> Co
     limit_s = old_run.profile.values.get("recovery_budget_s", new_run.profile.values.get("recovery_budget_s"))
     ids = (old_run.id, new_run.id)
     labels = next((pair for pair in ((old_run.timings, new_run.timings), names) if len(set(pair) - {""}) == 2), ids)
+    both = trends.of_runs([old_run, new_run])
+    tests = [trend for trend in both if trend.subject.kind in points.TEST_KINDS - {Kind.FAULT}]
+    findings = points.findings(old_run) | points.findings(new_run)
     return Comparison(
         labels=labels,
         runs=ids,
         started=(old_run.started, new_run.started),
         budget_s=None if limit_s is None else float(limit_s),
         scenario_changes=list(_cell_changes(old_run, new_run)),
-        control_counts=(len(old_run.controls), len(new_run.controls)),
-        shared_controls=changes.count_shared_controls(old_run, new_run),
-        controls=changes.control_changes(old_run, new_run),
-        findings=changes.finding_changes(old_run, new_run),
+        control_counts=(sum(bool(t.history[0]) for t in tests), sum(bool(t.history[1]) for t in tests)),
+        shared_controls=sum(all(trend.history) for trend in tests),
+        controls=list(filter(None, map(_test_change, tests))),
+        findings=[
+            FindingChange(kind=kind, control=trend.subject.name, finding=findings[trend.subject])
+            for status, kind in _FINDING_CHANGES.items()
+            for trend in both
+            if trend.status is status and trend.subject in findings and all(trend.history)
+        ],
         faults=[_compare_fault(pair, (old_run, new_run)) for pair in pairs],
     )
+
+
+def _test_change(trend: Trend) -> ControlChange | None:
+    before, after = (point.verdict if point else None for point in trend.history)
+    if before is None or after is None:
+        kind = "not run before" if before is None else NOT_RUN
+    else:
+        kind = _CHANGES.get(trend.status, "better" if before is Verdict.UNKNOWN else "")
+    if not kind or before is after:
+        return None
+    return ControlChange(kind=kind, control=str(trend.subject), title=trend.title, verdicts=(before, after))
+
+
+def matrix_changes(old_run: Run, new_run: Run) -> Iterator[Change]:
+    """Yield the changed cells of services that are in both runs.
+
+    A different duration alone is not a change, because estimates vary slightly from run to run. Like is compared
+    with like: estimates with estimates, and measurements of the same target by whether they exceed their limit.
+    """
+    old_rows = {row.name: row for row in _rows(old_run)}
+    for row in _rows(new_run):
+        before = old_rows.get(row.name)
+        if before is None:
+            continue
+        if bool(row.down_reason) != bool(before.down_reason):
+            yield Change(service=row.name, worse=bool(row.down_reason))
+            continue
+        old_cells = {cell.scenario: cell for cell in before.cells}
+        for cell in row.cells:
+            if cell.scenario in old_cells and (direction := _direction(old_cells[cell.scenario], cell)):
+                yield Change(service=row.name, scenario=cell.scenario, worse=direction is not Direction.BETTER)
+
+
+def _rows(run: Run) -> list[MatrixRow]:
+    return run.matrix.rows if run.matrix is not None else []
+
+
+def _direction(before: Cell, after: Cell) -> Direction | None:
+    """Return whether a cell became worse, better or unknown, or None if it did not change.
+
+    If both runs measured the same failure and only one exceeded the limit, that decides. Otherwise the estimates are
+    compared, whatever their durations, unless only one of them comes from a rehearsal.
+    """
+    if _measured_alike(before, after) and before.exceeds_limit != after.exceeds_limit:
+        return Direction.WORSE if after.exceeds_limit else Direction.BETTER
+    old, new = before.estimate, after.estimate
+    return compare_cells(old, new, tolerance=math.inf) if old.basis is new.basis else None
+
+
+def _measured_alike(before: Cell, after: Cell) -> bool:
+    """Return whether both cells are measurements of the same failure.
+
+    Faults on different nodes or zones are different failures, as when a fault follows a leader that has moved. Pods are
+    not told apart, because their names change from run to run.
+    """
+    if before.measured is None or after.measured is None:
+        return False
+    return before.worst_case_target == after.worst_case_target or not is_node_or_zone(after.worst_case_target)
 
 
 def _cell_changes(old_run: Run, new_run: Run) -> Iterator[CellChange]:
     """Yield each changed cell with its text in both runs. A change of a whole service reads "up" or "down"."""
     rows_per_run = [{row.name: row for row in run.matrix.rows} if run.matrix else {} for run in (old_run, new_run)]
-    for change in changes.matrix_changes(old_run, new_run):
+    for change in matrix_changes(old_run, new_run):
         before, after = (
             matrix.format_cell(matrix.cells(row, [change.scenario])[0])
             if change.scenario
@@ -144,7 +225,7 @@ def _pairs(old_experiments: Sequence[Experiment], new_experiments: Sequence[Expe
 def _numbered(experiments: Sequence[Experiment]) -> dict[tuple[str, str, int], Experiment]:
     """Index experiments by fault id, identity and repetition number."""
     count: dict[str, Iterator[int]] = defaultdict(itertools.count)
-    return {(e.fault, (name := changes.identity(e)), next(count[name])): e for e in experiments}
+    return {(e.fault, (name := results.identity(e)), next(count[name])): e for e in experiments}
 
 
 def _compare_fault(pair: Pair, runs: tuple[Run, Run]) -> FaultComparison:
@@ -164,57 +245,3 @@ def _compare_fault(pair: Pair, runs: tuple[Run, Run]) -> FaultComparison:
         verdicts=(pair[0].verdict if pair[0] else None, pair[1].verdict if pair[1] else None),
         rows=rows,
     )
-
-
-def timings(experiment: Experiment, run: Run) -> dict[tuple[str, str], Timing]:
-    """Return all durations of an experiment, keyed by kind and by a label that is stable across runs.
-
-    The kind is "outage" for a probed target that has a limit, "time" for a timed check, and "step" for an event of the
-    recovery.
-    """
-    if experiment.injected is None:
-        return {}
-    by_key = {
-        ("outage", f"{t.name} out"): Timing(
-            seconds=t.affected_s,
-            error_s=t.error_bar_s,
-            budget_s=t.budget_s,
-            verdict=t.verdict,
-            cut_short=t.cut_short,
-        )
-        for t in experiment.targets
-        if t.budget_s is not None
-    }
-    for check in sorted(experiment.checks, key=_completion_time):  # of several with one name, the last wins
-        if check.seconds is not None or check.budget_s is not None:
-            by_key["time", check.name + _component_suffix(check.subject)] = Timing(
-                seconds=check.seconds,
-                budget_s=check.budget_s,
-                verdict=check.verdict if check.budget_s is not None else None,
-                missing_reason="" if check.seconds is not None else NOT_SEEN,
-            )
-    steps = sorted(_steps(experiment, run).items(), key=lambda item: item[1])
-    return by_key | {("step", label): Timing(seconds=offset_s) for label, offset_s in steps}
-
-
-def _completion_time(check: Check) -> float:
-    return math.inf if check.seconds is None else check.seconds
-
-
-def _component_suffix(component: str) -> str:
-    return f" of {component}" if component else ""
-
-
-def _steps(experiment: Experiment, run: Run) -> dict[str, float]:
-    """Return the time of the first detection, the first action and the last recovery of each event.
-
-    Nodes are identified by role, because their names differ between runs.
-    """
-    roles = {node.name: node.role for node in run.cluster.nodes}
-    offsets_s: dict[str, float] = {}
-    for phase in experiment.phases:
-        role = roles.get(phase.node)
-        step = f"{phase.kind}: {phase.event}{_component_suffix(phase.subject)}" + (f" ({role})" if role else "")
-        choose = max if phase.kind == "recovered" else min
-        offsets_s[step] = choose(phase.since_injection_s, offsets_s.get(step, phase.since_injection_s))
-    return offsets_s

@@ -17,6 +17,7 @@ from markupsafe import Markup
 from evenkeel.base.result.model import Control, Finding, Proof, Run, Verdict, VerdictCounts, parse_timestamp
 from evenkeel.report import graph, graph_layout, load_chart, overview, page, teams, timeline, weaknesses, wording
 from evenkeel.report.fixes import Fix, fixes_title
+from evenkeel.report.matrix import only_tested
 from evenkeel.report.scopes import Scopes
 
 STYLES = ("colours.css", "timeline.css", "curves.css", "report.css", "matrix.css", "graph.css")
@@ -30,6 +31,7 @@ MAX_VALUE_LENGTH = 300  # characters; run.json has a finding's complete value
 
 def render(run: Run, digest: str = "") -> str:
     """Return the HTML page. The output is deterministic. `digest` is the SHA-256 of the run's run.json."""
+    run = only_tested(run)
     controls = sorted(run.controls, key=wording.worst_first)
     faults = sorted(enumerate(run.experiments, 1), key=lambda fault: fault[1].verdict is Verdict.PASS)
     scopes = Scopes(run)

@@ -33,7 +33,7 @@ _ESCAPED_CODE = re.compile("&#96;(.+?)&#96;")  # backticks, escaped
 
 def render(run: Run) -> str:
     """Return the summary. Names are escaped, so none becomes a link, a mention or markup."""
-    cluster = run.cluster
+    run, cluster = matrix.only_tested(run), run.cluster
     rows = matrix.worst_first(run.matrix.rows if run.matrix is not None else [])
     document = (
         _environment()

@@ -31,6 +31,22 @@ SYMBOLS = {Effect.OK: "✓", Effect.UNKNOWN: "", Effect.PART: "◐", Effect.OUT:
 _SHARED_NAMES = {"API": "the Kubernetes API", "Controllers": "the controllers", "DNS": "cluster DNS"}
 
 
+def only_tested(run: Run) -> Run:
+    """Return a run of faults, load or own tests without the estimates for what it did not test, unless they count."""
+    has_tests = run.plan is not None or run.experiments or run.loads or run.passed_tests
+    if run.matrix is None or run.matrix.evaluated or not has_tests:
+        return run
+    tested = {(each.test.service, each.test.scenario) for each in (run.plan.tested if run.plan else ())}
+    rows = [
+        replace(row, cells=kept)
+        for row in run.matrix.rows
+        if (kept := [cell for cell in row.cells if cell.measured or (row.name, cell.scenario) in tested])
+    ]
+    names = {row.name for row in rows}
+    rows = [replace(row, depends_on=[each for each in row.depends_on if each.service in names]) for row in rows]
+    return replace(run, matrix=replace(run.matrix, rows=rows, assumed_defaults=[]) if rows else None)
+
+
 def columns(rows: Iterable[Row]) -> list[Scenario]:
     """Return the scenarios that apply to at least one of the rows."""
     present = {cell.scenario for row in rows for cell in row.cells}

@@ -1,20 +1,40 @@
-"""Merges several runs of one cluster into one run with a single report."""
+"""Merges several runs into one with a single report: runs of one cluster, or the parts of a night."""
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
+import msgspec
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.result.measurement import with_measurements
-from evenkeel.base.result.model import Control, Experiment, Run, State, Verdict
-from evenkeel.base.result.plan import PlanResult, Weakness
+from evenkeel.base.result.model import (
+    ENVIRONMENT_LAYER,
+    TESTS_LAYER,
+    Cluster,
+    Control,
+    Experiment,
+    Run,
+    State,
+    Verdict,
+    map_strings,
+)
+from evenkeel.base.result.plan import PlanResult, Tested, Untested, Weakness
 from evenkeel.base.result.services import best_by_name
-from evenkeel.base.result.verdict import VERDICTS, exit_code_of_parts, summarize
+from evenkeel.base.result.verdict import (
+    EXIT_FAILED,
+    EXIT_NOTHING_EVALUATED,
+    VERDICTS,
+    exit_code_of_parts,
+    summarize,
+    worst_exit_code,
+)
 from evenkeel.base.wording import join_truncated
 
 _SOURCES_OF_FACTS = ("measured_dependencies", "prometheus")
+_OF_ONE_PART = ("scope", "addresses")
 
 
 class JoinError(Exception):
@@ -24,34 +44,43 @@ class JoinError(Exception):
 def join(parts: Sequence[Run], name: str) -> Run:
     """Merge `parts` into one run with the id `name`. A control that was evaluated repeatedly gets its worst verdict.
 
+    The parts of a night may be of different namespaces, or of different clusters that each have a plan. Such a run
+    passes only if every part does, and every namespace of the night has one.
+
     Raises:
-        JoinError: The runs differ in cluster, profile or timings.
+        JoinError: The runs differ in profile or timings, or in their cluster without being parts of a night.
     """
     parts = sorted(parts, key=lambda run: run.started)
+    namespaces = list(dict.fromkeys(each for part in parts for each in _namespaces_of_night(part)))
+    is_night = bool(namespaces) or any(part.plan for part in parts)
+    _check(parts, is_night=is_night)
+    cluster = _cluster(parts, namespaces)
+    if len({part.cluster.name for part in parts}) > 1:
+        parts = list(map(_with_cluster_in_names, parts))
     last = parts[-1]
-    for part in parts:
-        if (part.cluster.provider, part.cluster.label) != (last.cluster.provider, last.cluster.label):
-            raise JoinError(
-                f"cannot join runs from different clusters: {part.id} ({part.cluster.label}), "
-                f"{last.id} ({last.cluster.label}); name runs of one cluster"
-            )
-        if different := _different_settings(part, last):
-            raise JoinError(
-                f"cannot join runs with different profiles or timings: {part.id} and {last.id} differ in "
-                f"{join_truncated(different)}; "
-                "repeat one with the settings of the other"
-            )
+    controls = _merge_controls(control for part in parts for control in part.controls)
+    gaps = _gaps(parts, namespaces) if is_night else []
+    if is_night:
+        controls = [_unless_partial(control, parts, namespaces) for control in controls]
+    if gaps:
+        title, reason = "Every part of the night has a result", "; ".join(gaps)
+        controls.append(
+            Control(id="night", title=title, layer=ENVIRONMENT_LAYER, verdict=Verdict.UNKNOWN, reason=reason)
+        )
+    passed = list(dict.fromkeys(name for part in parts for name in part.passed_tests))
     finish_times = [part.finished for part in parts]
     experiments = [result for part in parts for result in part.experiments]
     run = replace(
         last,
         id=name,
+        cluster=cluster,
         state=State.FINISHED if all(part.state is State.FINISHED for part in parts) else State.INTERRUPTED,
         started=parts[0].started,
         finished=None if None in finish_times else max(filter(None, finish_times)),
         strict=any(part.strict for part in parts),
-        controls=_merge_controls(control for part in parts for control in part.controls),
-        passed_tests=list(dict.fromkeys(name for part in parts for name in part.passed_tests)),
+        controls=controls,
+        passed_tests=passed,
+        skipped_tests={test: why for part in parts for test, why in part.skipped_tests.items() if test not in passed},
         inventory={name: settings for part in parts for name, settings in part.inventory.items()},
         experiments=experiments,
         plan=_merge_plans(parts),
@@ -64,14 +93,113 @@ def join(parts: Sequence[Run], name: str) -> Run:
         problems=list(dict.fromkeys(problem for part in parts for problem in part.problems)),
     )
     codes = [code for part in parts if (code := part.summary.exit_code) is not None]
-    summarize(run, exit_code_of_parts(codes) if len(codes) == len(parts) else None)
+    code = worst_exit_code([*codes, EXIT_NOTHING_EVALUATED]) if gaps else exit_code_of_parts(codes)
+    summarize(run, code if len(codes) == len(parts) else None)
     return run
 
 
-def _different_settings(first: Run, second: Run) -> list[str]:
-    """Return the names of the settings that could give the two runs different verdicts on the same measurement."""
-    one, other = ({**run.profile.values, "name": run.profile.name, "timings": run.timings} for run in (first, second))
-    return [name for name in one | other if name not in _SOURCES_OF_FACTS and one.get(name) != other.get(name)]
+def _namespaces_of_night(run: Run) -> Sequence[str]:
+    """Return the policy's `night.namespaces`. An audit of manifests is no part of a night."""
+    return (run.profile.values.get("night") or {}).get("namespaces", ()) if run.coverage is None else ()
+
+
+def _check(parts: Sequence[Run], *, is_night: bool) -> None:
+    last = parts[-1]
+    with_plan = {part.cluster.name for part in parts if part.plan}
+
+    def place(run: Run) -> tuple[str, str]:
+        cluster = replace(run.cluster, namespace="") if is_night else run.cluster
+        cluster = replace(cluster, name="") if cluster.name in with_plan else cluster
+        return cluster.provider, cluster.label
+
+    for part in parts:
+        if place(part) != place(last):
+            raise JoinError(
+                f"cannot join runs from different clusters: {part.id} ({part.cluster.label}), "
+                f"{last.id} ({last.cluster.label}); name runs of one cluster, or the parts of one night"
+            )
+        ignored = (*_SOURCES_OF_FACTS, *(_OF_ONE_PART if part.cluster.label != last.cluster.label else ()))
+        one, other = ({**run.profile.values, "name": run.profile.name, "timings": run.timings} for run in (part, last))
+        if different := [name for name in one | other if name not in ignored and one.get(name) != other.get(name)]:
+            raise JoinError(
+                f"cannot join runs with different profiles or timings: {part.id} and {last.id} differ in "
+                f"{join_truncated(different)}; "
+                "repeat one with the settings of the other"
+            )
+
+
+def _cluster(parts: Sequence[Run], namespaces: Iterable[str]) -> Cluster:
+    """Return the cluster under the label that the night would have had in one piece."""
+    covered = {*namespaces, *(part.cluster.namespace for part in parts)}
+    by_name = {part.cluster.name: part.cluster for part in parts}
+    return replace(
+        parts[-1].cluster,
+        name=", ".join(sorted(by_name)),
+        namespace=covered.pop() if len(covered) == 1 else "",
+        nodes=[node for cluster in by_name.values() for node in cluster.nodes],
+    )
+
+
+def _with_cluster_in_names(run: Run) -> Run:
+    """Return the run with its cluster in the name of each service, object and own test, as in `eu:shop/web`."""
+    plan = run.plan or PlanResult()
+    planned = [each.test for each in plan.tested] + [each.test for each in plan.untested]
+    rows = run.matrix.rows if run.matrix else []
+    objects = {
+        *(name for row in rows for name in (row.name, f"Service {row.name}", *row.workloads)),
+        *(name for test in planned for name in (test.service, test.dependency, test.workload)),
+        *(name for each in (*plan.weaknesses, *plan.unconfirmed) for name in (each.service, each.workload)),
+        *(finding.object for control in run.controls for finding in control.findings),
+        *(fault.application for fault in run.experiments),
+        *(service.name for service in run.services),
+        *(load.target for load in run.loads),
+        *run.inventory,
+    }
+    tests = {*run.passed_tests, *run.skipped_tests, *(each.id for each in run.controls if each.layer == TESTS_LAYER)}
+    prefix = f"{run.cluster.name}:"
+    renamed = {name: "".join((*name.rpartition(" ")[:2], prefix, name.rpartition(" ")[2])) for name in objects if name}
+    renamed |= {name: prefix + name for name in tests}
+    values = msgspec.json.decode(msgspec.json.encode(run))
+    named = msgspec.convert(map_strings(values, lambda text: renamed.get(text, text)), Run)
+    where = f"in {run.cluster.name}"
+    return replace(
+        named,
+        cluster=run.cluster,
+        profile=run.profile,
+        controls=[replace(each, reason=each.reason and f"{where}: {each.reason}") for each in named.controls],
+        experiments=[replace(each, application=each.application or run.cluster.name) for each in named.experiments],
+    )
+
+
+def _gaps(parts: Sequence[Run], namespaces: Iterable[str]) -> list[str]:
+    """Return which parts of a night are missing or inconclusive."""
+    covered = {part.cluster.namespace for part in parts}
+    gaps = [f"no part has tested namespace {name}" for name in namespaces if covered.isdisjoint({name, ""})]
+    ended_early = [part for part in parts if part.summary.exit_code not in (0, EXIT_FAILED)]
+    return gaps + [f"the part {part.id} ({part.cluster.label}) is inconclusive" for part in ended_early]
+
+
+def _unless_partial(control: Control, parts: Sequence[Run], namespaces: Iterable[str]) -> Control:
+    """Return the control as it is if every cluster and namespace has a result for it. Otherwise it can only fail."""
+    if control.layer in (TESTS_LAYER, ENVIRONMENT_LAYER):
+        return control
+    with_result = defaultdict(set)
+    for part in parts:
+        if any(each.id == control.id and each.verdict is not Verdict.UNKNOWN for each in part.controls):
+            with_result[part.cluster.namespace].add(part.cluster.name)
+    lacking = [name for name in namespaces if not (with_result[name] or with_result[""])]
+    lacking += [
+        part.cluster.label
+        for part in parts
+        if part.cluster.name not in with_result[part.cluster.namespace] | with_result[""]
+        if part.cluster.namespace not in lacking
+    ]
+    if not lacking or control.verdict is Verdict.UNKNOWN:
+        return control
+    if control.verdict is Verdict.FAIL:
+        return replace(control, partial=True)
+    reason = f"not evaluated for {join_truncated(list(dict.fromkeys(lacking)))}"
+    return replace(control, partial=True, verdict=Verdict.UNKNOWN, reason=reason)
 
 
 def _merge_plans(parts: Sequence[Run]) -> PlanResult | None:
@@ -104,7 +232,16 @@ def _with_offset(plan: PlanResult, offset: int) -> PlanResult:
     def moved(weaknesses: Iterable[Weakness]) -> list[Weakness]:
         return [replace(each, experiments=[index + offset for index in each.experiments]) for each in weaknesses]
 
-    return replace(plan, weaknesses=moved(plan.weaknesses), unconfirmed=moved(plan.unconfirmed))
+    def moved_tests[T: (Tested, Untested)](tests: Iterable[T]) -> list[T]:
+        return [replace(each, experiments=tuple(index + offset for index in each.experiments)) for each in tests]
+
+    return replace(
+        plan,
+        tested=moved_tests(plan.tested),
+        untested=moved_tests(plan.untested),
+        weaknesses=moved(plan.weaknesses),
+        unconfirmed=moved(plan.unconfirmed),
+    )
 
 
 def _merge_controls(controls: Iterable[Control]) -> list[Control]:

@@ -1,4 +1,4 @@
-"""Extracts the results that are tracked across runs: matrix cells, faults, recovery times, controls and findings.
+"""Extracts the results that are tracked across runs: tests, matrix cells, recovery times and findings.
 
 Each of these is a subject, and its result in one run is a point.
 """
@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
+from itertools import islice
 from pathlib import PurePosixPath
 from statistics import mean
 
@@ -15,9 +16,12 @@ from msgspec import Struct, structs
 
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
 from evenkeel.base.result.model import TESTS_LAYER, Control, Experiment, Finding, Run, Verdict
-from evenkeel.base.result.plan import Omission, PlanResult
+from evenkeel.base.result.plan import Weakness
+from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.result.verdict import VERDICTS
-from evenkeel.report import changes, comparison, matrix
+from evenkeel.report import matrix, results
+from evenkeel.report.results import TestKind, TestResult
+from evenkeel.report.timings import timings
 
 DOWN_NOW_SCENARIO = "now"  # a pseudo-scenario: whether the service is down without any disruption
 _CONCLUSIVE = (Verdict.PASS, Verdict.FAIL, Verdict.WAIVED)
@@ -27,10 +31,23 @@ class Kind(StrEnum):
     """The kind of result that is tracked across runs."""
 
     SCENARIO = "loss"
+    PLANNED = "planned"
+    LOAD = "load"
     FAULT = "fault"
     RECOVERY = "recovery"
     CONTROL = "control"
     FINDING = "finding"
+
+
+_KINDS = {
+    TestKind.CONTROL: Kind.CONTROL,
+    TestKind.OWN: Kind.CONTROL,
+    TestKind.PLANNED: Kind.PLANNED,
+    TestKind.WEAKNESS: Kind.PLANNED,
+    TestKind.LOAD: Kind.LOAD,
+    TestKind.FAULT: Kind.FAULT,
+}
+TEST_KINDS = frozenset(_KINDS.values())
 
 
 class TrackedSubject(Struct, frozen=True, order=True, gc=False, cache_hash=True):
@@ -44,6 +61,9 @@ class TrackedSubject(Struct, frozen=True, order=True, gc=False, cache_hash=True)
     name: str
     part: str = ""
 
+    def __str__(self) -> str:
+        return f"{self.name} {self.part}".strip()
+
 
 class SubjectResult(Struct, frozen=True, kw_only=True, omit_defaults=True, gc=False):
     """The result for one subject in one run. `title` is for display; `budget_s` is the limit of a recovery time."""
@@ -55,18 +75,31 @@ class SubjectResult(Struct, frozen=True, kw_only=True, omit_defaults=True, gc=Fa
     title: str = ""
     is_estimate: bool = False
     workloads: tuple[str, ...] = ()  # what it is about
-    is_explained: bool = False  # a weakness or a pytest test has the same failure, and says more about it
+    is_explained: bool = False  # its findings or weaknesses stand for this failure
     # A failure is no longer reported once it is fixed. So it counts as passed in a run that does not have it, but has a
     # result that `retests` one of the things that it was `tested_by`.
     tested_by: tuple[str, ...] = ()
     retests: tuple[str, ...] = ()
+    closed_by: tuple[str, ...] = ()  # a failed planned test is fixed once all of these generated tests have passed
 
 
-def extract(run: Run) -> list[SubjectResult]:
+def subject_of(test: TestResult, scope: str = "") -> TrackedSubject:
+    """Return the identity of a test."""
+    return TrackedSubject(_KINDS[test.kind], test.name, scope if test.kind is TestKind.CONTROL else "")
+
+
+def scopes(runs: Sequence[Run]) -> list[str]:
+    """Return for each run what its controls cover, or nothing if that is the same in all of them."""
+    covered = [", ".join(filter(None, (run.cluster.namespace, str(run.cluster.part or "")))) for run in runs]
+    return [f"in {each}" if each and len(set(covered)) > 1 else "" for each in covered]
+
+
+def extract(run: Run, scope: str = "") -> list[SubjectResult]:
     """Return the data points of a run, in order. Of several points for one subject, the worst is kept."""
     by_subject: dict[TrackedSubject, SubjectResult] = {}
-    tests = (*_control_points(run), *_passed_test_points(run))
-    for point in (*_matrix_points(run), *_fault_points(run), *_weakness_points(run), *tests):
+    tests = results.beside_controls(run)
+    measured = (*_test_points(run, tests), *_recovery_points(run), *_weakness_points(run, tests))
+    for point in (*_matrix_points(run), *measured, *_control_points(run, scope)):
         previous = by_subject.get(point.subject)
         if previous is None or VERDICTS.index(point.verdict) < VERDICTS.index(previous.verdict):
             by_subject[point.subject] = point
@@ -81,6 +114,7 @@ def merge(runs: Iterable[Sequence[SubjectResult]]) -> list[SubjectResult]:
         retested = retests_of(run)
         for subject in [subject for subject, point in by_subject.items() if not retested.isdisjoint(point.tested_by)]:
             del by_subject[subject]  # added again below if this run still has the finding
+        by_subject |= {subject: after_retests(each, retested) for subject, each in by_subject.items() if each.closed_by}
         for point in run:
             if not conceals(point, by_subject.get(point.subject)):
                 by_subject[point.subject] = point
@@ -96,6 +130,13 @@ def retests_of(run: Iterable[SubjectResult]) -> set[str]:
     return {name for point in run for name in point.retests}
 
 
+def after_retests(failed: SubjectResult, retested: set[str]) -> SubjectResult:
+    """Return a failed planned test without the generated tests that have passed, or a pass if none is left."""
+    if left := tuple(name for name in failed.closed_by if name not in retested):
+        return structs.replace(failed, closed_by=left)
+    return SubjectResult(subject=failed.subject, verdict=Verdict.PASS)
+
+
 def conceals(point: SubjectResult, earlier: SubjectResult | None) -> bool:
     """Return whether `point` is only an estimate that passes, after a measurement that failed. That is no retest."""
     is_open = earlier is not None and not earlier.is_estimate and earlier.verdict is Verdict.FAIL
@@ -103,13 +144,11 @@ def conceals(point: SubjectResult, earlier: SubjectResult | None) -> bool:
 
 
 def _matrix_points(run: Run) -> Iterator[SubjectResult]:
-    """Yield a point for each cell, and one for each service that says whether it is down now."""
-    if run.matrix is None:
+    """Yield a point for each cell and for whether each service is down now, if they count for the run's verdict."""
+    if run.matrix is None or not run.matrix.evaluated:
         return
-    # If the matrix did not count for the run's verdict, an outage over the limit is no failure here either.
-    violation = Verdict.FAIL if run.matrix.evaluated else Verdict.UNKNOWN
     for row in run.matrix.rows:
-        down = violation if row.down_reason else Verdict.PASS
+        down = Verdict.FAIL if row.down_reason else Verdict.PASS
         yield SubjectResult(
             subject=TrackedSubject(Kind.SCENARIO, row.name, DOWN_NOW_SCENARIO),
             verdict=Verdict.WAIVED if row.waived else down,
@@ -118,7 +157,7 @@ def _matrix_points(run: Run) -> Iterator[SubjectResult]:
         for cell in row.cells:
             yield SubjectResult(
                 subject=TrackedSubject(Kind.SCENARIO, row.name, cell.scenario.value),
-                verdict=violation if cell.fails else _verdict_unless_failed(cell),
+                verdict=Verdict.FAIL if cell.fails else _verdict_unless_failed(cell),
                 seconds=cell.seconds,
                 title=matrix.format_cell(cell),
                 is_estimate=cell.measured is None,
@@ -131,33 +170,64 @@ def _verdict_unless_failed(cell: Cell) -> Verdict:
     return Verdict.WAIVED if cell.exceeds_limit else Verdict.PASS
 
 
-def _fault_points(run: Run) -> Iterator[SubjectResult]:
-    """Yield the verdict of each experiment, and then the mean of each outage and recovery time of each fault.
+def _test_points(run: Run, tests: Sequence[TestResult]) -> Iterator[SubjectResult]:
+    """Yield the tests that are no controls. One that was left out has no point, unless it should have run."""
+    for test in tests:
+        if test.verdict is Verdict.NOT_APPLICABLE:
+            continue
+        to_fix = [each for each in test.weaknesses if run.plan and each in run.plan.weaknesses and not each.accepted_by]
+        is_explained = bool(to_fix) and not any(results.has_other_failure(each, to_fix) for each in test.faults)
+        yield SubjectResult(
+            subject=subject_of(test),
+            verdict=test.verdict,
+            title=test.control.title if test.control else test.title,
+            workloads=_workloads_of(test.faults) or ((f"Deployment {test.load.target}",) if test.load else ()),
+            is_explained=is_explained,
+            tested_by=_tested_by(test, tests),
+            retests=_retests(test),
+            closed_by=tuple(map(_generated_test, to_fix)) if is_explained else (),
+        )
 
-    The times always have the verdict `pass`, because the history judges them by their trend.
+
+def _tested_by(test: TestResult, tests: Sequence[TestResult]) -> tuple[str, ...]:
+    """Return what ends a failure that has no result of its own once it is fixed, such as an uncollected file."""
+    if test.kind is TestKind.WEAKNESS:
+        return _first_test(test.faults[:1], tests)
+    return (test.name,) if test.control else ()
+
+
+def _first_test(faults: Iterable[Experiment], tests: Sequence[TestResult]) -> tuple[str, ...]:
+    """Return the name of the first planned test of the first of `faults`, if there is one."""
+    names = (test.name for fault in faults for test in tests if test.planned and any(fault is f for f in test.faults))
+    return tuple(islice(names, 1))
+
+
+def _retests(test: TestResult) -> tuple[str, ...]:
+    if test.kind is TestKind.PLANNED:
+        is_stopped = any(fault.stop_reason for fault in test.faults[-1:])
+        return (test.name,) if test.verdict in _CONCLUSIVE and not is_stopped else ()
+    if test.kind is not TestKind.OWN or test.verdict is not Verdict.PASS:
+        return ()
+    is_measured = all(fault.verdict is Verdict.PASS for fault in test.faults)
+    workloads = _workloads_of(test.faults) if is_measured else ()
+    function = test.name.rpartition("::")[2]
+    return test.name, test.name.partition("::")[0], *(_test_on(function, each) for each in workloads)
+
+
+def _recovery_points(run: Run) -> Iterator[SubjectResult]:
+    """Yield the mean of each outage and recovery time of each fault.
+
+    They always have the verdict `pass`, because the history judges them by their trend.
     """
     times: dict[TrackedSubject, list[float]] = defaultdict(list)
     limits_s: dict[TrackedSubject, float | None] = {}
-    to_fix = [weakness for weakness in (run.plan.weaknesses if run.plan else ()) if not weakness.accepted_by]
-    explained = {index for weakness in to_fix for index in weakness.experiments}
-    failed_tests = {control.id for control in run.controls if control.verdict is Verdict.FAIL}
-    services = _measured_services(run.plan) if run.plan else []  # only a plan looks for weaknesses
-    for index, experiment in enumerate(run.experiments):
-        name = changes.identity(experiment)
-        is_retest = experiment.verdict in _CONCLUSIVE and not experiment.stop_reason
-        yield SubjectResult(
-            subject=TrackedSubject(Kind.FAULT, name),
-            verdict=experiment.verdict,
-            title=experiment.title,
-            workloads=_workloads_of([experiment]),
-            is_explained=index in explained or experiment.test in failed_tests,
-            retests=tuple(_test_on(name, service) for service in services if is_retest),
-        )
+    for experiment in run.experiments:
+        name = results.identity(experiment)
         if not experiment.proof.proven:
             continue  # the measurements cannot be attributed to an unverified fault
         if experiment.verdict is Verdict.WAIVED:
             continue  # the length of an accepted outage is no regression
-        for (kind, label), timing in comparison.timings(experiment, run).items():
+        for (kind, label), timing in timings(experiment, run).items():
             if timing.cut_short:
                 continue  # it shows when the fault was rolled back, not how long a recovery takes
             if kind != "step" and timing.seconds is not None and timing.verdict is not Verdict.UNKNOWN:
@@ -168,53 +238,29 @@ def _fault_points(run: Run) -> Iterator[SubjectResult]:
         yield SubjectResult(subject=subject, verdict=Verdict.PASS, seconds=mean(seconds), budget_s=limits_s[subject])
 
 
-def _measured_services(plan: PlanResult) -> list[str]:
-    """Return the services whose tests all have a result. A fault can pass with too few requests to show a weakness."""
-    in_doubt = {each.test.service for each in plan.untested if each.omission is Omission.NOT_MEASURED}
-    in_doubt |= {each.test.service for each in plan.tested if each.verdict is Verdict.UNKNOWN}
-    return sorted({each.test.service for each in plan.tested} - in_doubt)
-
-
-def _weakness_points(run: Run) -> Iterator[SubjectResult]:
-    """A weakness is tested by the fault that first revealed it, and by its generated test."""
+def _weakness_points(run: Run, tests: Sequence[TestResult]) -> Iterator[SubjectResult]:
+    """A weakness is tested by the planned test that first revealed it, and by its generated test."""
     if run.plan is None:
         return
     for weakness in (*run.plan.weaknesses, *run.plan.unconfirmed):
         verdict = Verdict.WAIVED if weakness.accepted_by else Verdict.FAIL
-        faults = [
-            _test_on(changes.identity(experiment), weakness.service)
-            for index, experiment in enumerate(run.experiments)
-            if index in weakness.experiments
-        ]
+        faults = [fault for index, fault in enumerate(run.experiments) if index in weakness.experiments]
+        owners = [test for test in tests if weakness in test.weaknesses]
         yield SubjectResult(
-            subject=TrackedSubject(
-                Kind.FINDING, weakness.kind.value, f"{weakness.workload} {weakness.dependency}".strip()
-            ),
+            subject=_weakness_subject(weakness),
             verdict=verdict if weakness in run.plan.weaknesses else Verdict.UNKNOWN,
             title=weakness.evidence,
             workloads=(weakness.workload,),
-            tested_by=(*faults[:1], _test_on(PurePosixPath(weakness.test_file).stem, weakness.workload)),
+            tested_by=(*(_first_test(faults, owners) or _first_test(faults, tests)), _generated_test(weakness)),
         )
 
 
-def _passed_test_points(run: Run) -> Iterator[SubjectResult]:
-    """Yield the user's pytest tests that passed. Those that failed are among the controls."""
-    faults = defaultdict(list)
-    for experiment in run.experiments:
-        faults[experiment.test].append(experiment)
-    for name in run.passed_tests:
-        is_measured = all(fault.verdict is Verdict.PASS for fault in faults[name])
-        workloads = _workloads_of(faults[name]) if is_measured else ()
-        function = name.rpartition("::")[2]
-        yield SubjectResult(
-            subject=TrackedSubject(Kind.CONTROL, name),
-            verdict=Verdict.PASS,
-            retests=(
-                name,
-                name.partition("::")[0],
-                *(_test_on(function, each) for each in workloads),
-            ),
-        )
+def _weakness_subject(weakness: Weakness) -> TrackedSubject:
+    return TrackedSubject(Kind.FINDING, weakness.kind.value, f"{weakness.workload} {weakness.dependency}".strip())
+
+
+def _generated_test(weakness: Weakness) -> str:
+    return _test_on(PurePosixPath(weakness.test_file).stem, weakness.workload)
 
 
 def _workloads_of(experiments: Iterable[Experiment]) -> tuple[str, ...]:
@@ -226,36 +272,46 @@ def _workloads_of(experiments: Iterable[Experiment]) -> tuple[str, ...]:
 
 
 def _test_on(test: str, subject: str) -> str:
-    """Identify a fault or a generated test together with what it tests. A test's name may lack the namespace."""
+    """Identify a generated test together with what it tests. Its name may lack the namespace."""
     return f"{test} on {subject}"
 
 
-def _control_points(run: Run) -> Iterator[SubjectResult]:
+def _control_points(run: Run, scope: str) -> Iterator[SubjectResult]:
+    """Yield each control that the run has reached, and its findings. A partial result closes no finding."""
     for control in run.controls:
-        is_test = control.layer == TESTS_LAYER  # or a file of tests that could not be collected
+        if control.layer == TESTS_LAYER or control.reason_code is ReasonCode.NOT_REACHED:
+            continue
+        subject = TrackedSubject(Kind.CONTROL, control.id, scope)
+        is_known = control.verdict is not Verdict.UNKNOWN
+        blocking = [finding for finding in control.findings if is_known and not finding.advice]
         yield SubjectResult(
-            subject=TrackedSubject(Kind.CONTROL, control.id),
+            subject=subject,
             verdict=control.verdict,
             title=control.title,
-            workloads=_workloads_of(each for each in run.experiments if each.test == control.id) if is_test else (),
-            tested_by=(control.id,) if is_test else (),
-            retests=() if is_test or control.verdict is Verdict.UNKNOWN else (control.id,),
+            is_explained=any(not finding.waiver for finding in blocking),
+            retests=(str(subject),) if is_known and not control.partial else (),
         )
-        if control.verdict is Verdict.UNKNOWN:
-            continue
-        for finding in control.findings:
-            if not finding.advice:
-                yield SubjectResult(
-                    subject=_finding_subject(control, finding),
-                    verdict=Verdict.WAIVED if finding.waiver else Verdict.FAIL,
-                    title=finding.message,
-                    workloads=(finding.object,),
-                    tested_by=(control.id,),
-                )
+        for finding in blocking:
+            yield SubjectResult(
+                subject=_finding_subject(control, finding),
+                verdict=Verdict.WAIVED if finding.waiver else Verdict.FAIL,
+                title=finding.message,
+                workloads=(finding.object,),
+                tested_by=(str(subject),),
+            )
 
 
 def _finding_subject(control: Control, finding: Finding) -> TrackedSubject:
-    return TrackedSubject(Kind.FINDING, control.id, f"{finding.object} {finding.path}".strip())
+    return TrackedSubject(Kind.FINDING, control.id, f"{finding.object} {finding.field_key}".strip())
+
+
+def findings(run: Run) -> dict[TrackedSubject, Finding]:
+    """Return the findings of the controls, and each confirmed weakness in the form of one."""
+    of_plan = {
+        _weakness_subject(each): Finding(object=each.workload, path=each.dependency, message=each.evidence)
+        for each in (run.plan.weaknesses if run.plan else ())
+    }
+    return {_finding_subject(control, each): each for control in run.controls for each in control.findings} | of_plan
 
 
 class WaiverSummary(Struct, frozen=True, order=True, kw_only=True):
@@ -279,17 +335,15 @@ def waivers(run: Run) -> list[WaiverSummary]:
             title=title,
             owner=waiver.owner,
             justification=waiver.justification + (f" ({waiver.ticket})" if waiver.ticket else ""),
-            findings=findings,
+            findings=number,
         )
-        for (control, title, waiver), findings in covered.items()
+        for (control, title, waiver), number in covered.items()
     )
 
 
 def owners(run: Run) -> dict[TrackedSubject, str]:
     """Return the owner of each finding and matrix cell, according to the objects' labels and annotations."""
-    by_subject = {
-        _finding_subject(control, finding): finding.owner for control in run.controls for finding in control.findings
-    }
+    by_subject = {subject: finding.owner for subject, finding in findings(run).items()}
     for row in run.matrix.rows if run.matrix else ():
         by_subject |= {
             TrackedSubject(Kind.SCENARIO, row.name, part): row.owner for part in (DOWN_NOW_SCENARIO, *Scenario)

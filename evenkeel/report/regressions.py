@@ -1,61 +1,87 @@
-"""Finds the tests of a run that passed when they last ran and fail now, and what has changed in between."""
+"""Records what has become of each test since the earlier runs, and what has changed around a new failure."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from itertools import takewhile
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
-from msgspec.structs import replace
-
 from evenkeel.base.result.model import TESTS_LAYER, Run, RunDiff, Verdict
-from evenkeel.base.result.regressions import HELM_REVISION, POD_TEMPLATE, UNREAD, Regression
-from evenkeel.report import changes, points, runs
-from evenkeel.report.points import Kind, TrackedSubject
-from evenkeel.report.trends import Status, Trend, compute_trends
+from evenkeel.base.result.regressions import HELM_REVISION, POD_TEMPLATE, UNREAD, Life, Regression, Status
+from evenkeel.report import comparison, points, runs
+from evenkeel.report.points import Kind
+from evenkeel.report.trends import Trend, compute_trends
 
 
 def diff_with_causes(previous: Run, run: Run, file: Path | None) -> RunDiff:
-    """Compare `run` with the `previous` one. If something has begun to fail, also read the runs beside its `file`."""
-    diff = changes.diff_runs(previous, run)
-    failing = _failing(run) if run.coverage is None else set()  # an audit of manifests has its own comparison
-    if not failing:
-        return diff
-    older = iter([previous]) if file is None else runs.earlier_runs(file, run)
-    # A run since the previous one may have closed a weakness, although it shares no test with this one.
-    series = [run, *takewhile(lambda each: each.id != previous.id, older), previous]
-    if not _begun(series[::-1], failing):
-        return diff
-    series = [*series, *older][::-1]
-    return replace(diff, regressions=list(_regressions(series, _begun(series, failing))))
+    """Compare `run` with the `previous` one that shares a test, and with the other runs beside its `file`.
+
+    Only one of those is in memory at a time. An audit of manifests has its own comparison, and reads none.
+    """
+    history_file = file if run.coverage is None else None
+
+    def earlier() -> Iterator[Run]:
+        yield previous
+        if history_file is not None:
+            yield from (each for each in runs.earlier_runs(history_file, run) if each.id != previous.id)
+
+    scope_before, scope = points.scopes([previous, run])
+    series = sorted(
+        ((each.started, each.id, points.extract(each, scope_before)) for each in earlier()), key=lambda each: each[:2]
+    )
+    series.append((run.started, run.id, points.extract(run, scope)))
+    starts, ids, run_points = zip(*series, strict=True)
+    before = ids.index(previous.id)
+    trends = compute_trends(run_points)
+    tests = [trend for trend in trends if trend.subject.kind in points.TEST_KINDS]
+    kinds = {point.subject.kind for point in run_points[-1]}
+    shared = [trend for trend in tests if trend.history[before] and trend.history[-1]]
+    failed = {each.subject for each in run_points[before] if each.verdict is Verdict.FAIL}
+    controls = {control.id for control in run.controls if control.layer != TESTS_LAYER}
+    return RunDiff(
+        run=previous.id,
+        started=previous.started,
+        matrix_changes=list(comparison.matrix_changes(previous, run)),
+        failed=[trend.subject.name for trend in shared if trend.subject in failed and trend.subject.name in controls],
+        shared=len(shared),
+        tests=[
+            Life(
+                test=str(trend.subject),
+                status=trend.status,
+                failing_since=starts[failure.first] if (failure := trend.open_failure) and history_file else None,
+            )
+            for trend in tests
+            if _is_news(trend, before, may_be_missed=trend.subject.kind in kinds)
+        ],
+        regressions=list(_regressions(trends, ids, earlier(), run)) if run.coverage is None else [],
+    )
 
 
-def _failing(run: Run) -> set[TrackedSubject]:
-    """Return what fails, each failure once: a finding stands for its control, and a pytest test for itself."""
-    failed = [point for point in points.extract(run) if point.verdict is Verdict.FAIL and not point.is_explained]
-    own_tests = {control.id for control in run.controls if control.layer == TESTS_LAYER}
-    with_findings = {point.subject.name for point in failed if point.subject.kind is Kind.FINDING} - own_tests
-    hidden = {Kind.CONTROL: with_findings, Kind.FINDING: own_tests}
-    subjects = (point.subject for point in failed if point.subject.kind is not Kind.SCENARIO)
-    return {subject for subject in subjects if subject.name not in hidden.get(subject.kind, ())}
+def _is_news(trend: Trend, before: int, *, may_be_missed: bool) -> bool:
+    """Return whether a test fails, was fixed, or lacks a result that the run `before` had or an open failure needs."""
+    if trend.status not in (Status.ABSENT, Status.UNKNOWN):
+        return trend.status is not Status.GOOD
+    point = trend.history[before]
+    had_result = point is not None and point.verdict not in (Verdict.UNKNOWN, Verdict.NOT_APPLICABLE)
+    return had_result or (may_be_missed and trend.open_failure is not None)
 
 
-def _begun(series: Sequence[Run], failing: Collection[TrackedSubject]) -> list[Trend]:
-    """Return the trends of those among `failing` that are new or have returned in the last run of `series`."""
-    trends = compute_trends([points.extract(each) for each in series])
-    return [trend for trend in trends if trend.subject in failing and trend.status in (Status.NEW, Status.RETURNED)]
-
-
-def _regressions(series: Sequence[Run], trends: Iterable[Trend]) -> Iterator[Regression]:
+def _regressions(trends: Iterable[Trend], ids: Sequence[str], earlier: Iterator[Run], run: Run) -> Iterator[Regression]:
+    """Yield each failure that has just begun, with what has changed since the run in which it last passed."""
+    by_last_pass = defaultdict(list)
     for trend in trends:
-        results = zip(series, trend.history, strict=True)
-        passes = [each for each, result in results if result and result.verdict in (Verdict.PASS, Verdict.ADVICE)]
-        if passes and trend.last:
+        has_begun = trend.status in (Status.NEW, Status.RETURNED) and not trend.is_explained
+        if has_begun and trend.subject.kind not in (Kind.SCENARIO, Kind.RECOVERY):
+            results = zip(ids, trend.history, strict=True)
+            if passes := [name for name, each in results if each and each.verdict in (Verdict.PASS, Verdict.ADVICE)]:
+                by_last_pass[passes[-1]].append(trend)
+    while by_last_pass and (passed := next(earlier, None)):
+        for trend in by_last_pass.pop(passed.id, ()):
             yield Regression(
-                test=f"{trend.subject.name} {trend.subject.part}".strip(),
+                test=str(trend.subject),
                 has_returned=trend.status is Status.RETURNED,
-                last_passed=passes[-1].started,
-                changes=_changes(passes[-1], series[-1], trend.last.workloads),
+                last_passed=passed.started,
+                changes=_changes(passed, run, trend.last.workloads if trend.last else ()),
             )
 
 

@@ -2,22 +2,31 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from enum import StrEnum
 
 from msgspec import Struct
 
-from evenkeel.base.result.model import TESTS_LAYER, Control, Experiment, Load, RequestResult, Run, Verdict
+from evenkeel.base.result.model import TESTS_LAYER, Control, Experiment, Load, RequestResult, Run, State, Verdict
 from evenkeel.base.result.plan import PlannedTest, PlanResult, Tested, Untested, Weakness, WeaknessKind
-from evenkeel.base.result.verdict import VERDICTS
-from evenkeel.report import plan, wording
+from evenkeel.base.result.services import missing
+from evenkeel.base.result.verdict import EXIT_FAILED, VERDICTS
+from evenkeel.report import plan, services, wording
 
 MAX_FINDINGS = 200
+OUTCOMES = {
+    Verdict.FAIL: "failed",
+    Verdict.UNKNOWN: "unknown",
+    Verdict.WAIVED: "accepted",
+    Verdict.ADVICE: "with advice",
+    Verdict.PASS: "passed",
+    Verdict.NOT_APPLICABLE: "not run",
+}
 _OWN_LIMIT = "what the test asserts"
-_TEMPORARY_NAMESPACES = "evenkeel-"
+_TEMPORARY_NAMESPACE = "evenkeel-load-"
 _NO_WEAKNESS = "no weakness"
-_APPLICATION_KINDS = ("app", "traffic")
+APPLICATION_KINDS = ("app", "traffic")
 
 
 class TestKind(StrEnum):
@@ -54,6 +63,11 @@ class TestResult(Struct, frozen=True, kw_only=True):
     faults: tuple[Experiment, ...] = ()
     weaknesses: tuple[Weakness, ...] = ()
 
+    @property
+    def label(self) -> str:
+        """The name, with the requirement if it is a control."""
+        return f"{self.name} {self.title}" if self.kind is TestKind.CONTROL else self.name
+
 
 def of_run(run: Run) -> list[TestResult]:
     """Return the controls that apply, the planned tests, the load tests, the own tests and the remaining faults."""
@@ -61,24 +75,37 @@ def of_run(run: Run) -> list[TestResult]:
 
 
 def beside_controls(run: Run) -> list[TestResult]:
-    """Return all tests but the controls."""
+    """Return all tests but the controls. A fault that spoils the run although its tests don't is listed by itself."""
     tests = [*_planned(run, run.plan or PlanResult()), *map(_load, run.loads), *_own(run)]
-    return [*tests, *map(_fault, other_faults(run, tests))]
-
-
-def other_faults(run: Run, tests: Iterable[TestResult]) -> list[list[Experiment]]:
-    """Return, grouped by identity, the faults that belong to no test, or spoil the run although their tests don't."""
     owned = {id(fault) for test in tests for fault in test.faults if _accounts_for(test, fault)}
-    by_name = defaultdict(list)
+    others = defaultdict(list)
     for fault in run.experiments:
         if id(fault) not in owned:
-            by_name[identity(fault)].append(fault)
-    return list(by_name.values())
+            others[identity(fault)].append(fault)
+    return [*tests, *map(_fault, others.values())]
 
 
 def _accounts_for(test: TestResult, fault: Experiment) -> bool:
     spoils_run = fault.verdict in (Verdict.FAIL, Verdict.UNKNOWN) and test.kind is not TestKind.OWN
     return not spoils_run or VERDICTS.index(test.verdict) <= VERDICTS.index(fault.verdict)
+
+
+def tally(tests: Sequence[TestResult]) -> str:
+    """Return a phrase such as "14 tests: 3 failed, 5 passed, 6 not run"."""
+    verdicts = Counter(test.verdict for test in tests)
+    parts = [f"{verdicts[verdict]:,} {OUTCOMES[verdict]}" for verdict in VERDICTS if verdicts[verdict]]
+    return f"{wording.count(len(tests), 'test')}: {', '.join(parts)}" if tests else "No test"
+
+
+def other_obstacles(run: Run, tests: Sequence[TestResult]) -> list[str]:
+    """Return why the run has not passed, if it is inconclusive or unfinished, or if it failed although no test did."""
+    code, has_failure = run.summary.exit_code, any(test.verdict is Verdict.FAIL for test in tests)
+    is_shown = code == EXIT_FAILED and (has_failure or run.strict)
+    if run.state is State.FINISHED and (not code or is_shown):
+        return []
+    unknown = [f"{test.name}: {test.message}".partition("\n")[0] for test in tests if test.verdict is Verdict.UNKNOWN]
+    left_broken = run.plan.left_broken if run.plan else []
+    return [wording.headline(run), *services.untested_lines(missing(run.services)), *left_broken, *unknown]
 
 
 def fault_name(experiment: Experiment) -> str:
@@ -94,7 +121,7 @@ def identity(experiment: Experiment) -> str:
 
 
 def _controls(run: Run) -> Iterator[TestResult]:
-    services = _services_by_object(run)
+    by_object = _services_by_object(run)
     for control in run.controls:
         if control.layer == TESTS_LAYER or control.verdict is Verdict.NOT_APPLICABLE:
             continue
@@ -108,7 +135,7 @@ def _controls(run: Run) -> Iterator[TestResult]:
             kind=TestKind.CONTROL,
             verdict=control.verdict,
             title=control.title,
-            services=tuple(dict.fromkeys(name for each in findings for name in services.get(each.object, ()))),
+            services=tuple(dict.fromkeys(name for each in findings for name in by_object.get(each.object, ()))),
             limit="no finding",
             measured="" if control.verdict is Verdict.UNKNOWN else f"{found} in {checked}" if checked else found,
             message="" if control.verdict is Verdict.PASS else "\n".join(lines),
@@ -118,11 +145,11 @@ def _controls(run: Run) -> Iterator[TestResult]:
 
 
 def _services_by_object(run: Run) -> dict[str, list[str]]:
-    services = defaultdict(list)
+    by_object = defaultdict(list)
     for row in run.matrix.rows if run.matrix else ():
         for name in (*row.workloads, f"Service {row.name}"):
-            services[name].append(row.name)
-    return services
+            by_object[name].append(row.name)
+    return by_object
 
 
 def _planned(run: Run, planned: PlanResult) -> Iterator[TestResult]:
@@ -136,11 +163,14 @@ def _planned(run: Run, planned: PlanResult) -> Iterator[TestResult]:
     others = []
     for weakness in (*planned.weaknesses, *planned.unconfirmed):
         fails = not weakness.accepted_by and weakness in planned.weaknesses
-        tests = [each.test for each in tested.values() if each.verdict is Verdict.FAIL or not fails]
-        owners = _owners(weakness, [test for test in tests if not set(faults[test]).isdisjoint(weakness.experiments)])
+        possible = [test for test in tested if not faults[test] or set(faults[test]) & set(weakness.experiments)]
+        failed = [test for test in possible if tested[test].verdict is Verdict.FAIL]
+        owners = _owners(weakness, failed) or failed if fails else _owners(weakness, possible)
         for test in owners:
             shown[test].append(weakness)
         others += [weakness] if fails and not owners else []
+    for test, weaknesses in shown.items():
+        faults[test] = faults[test] or [index for weakness in weaknesses for index in weakness.experiments]
     for test, each in tested.items():
         yield _tested(each, _at(run, faults[test]), shown[test], planned)
     worst_omission_last = sorted(planned.untested, key=lambda each: each.omission.prevents_pass)
@@ -196,8 +226,9 @@ def _tested(
 ) -> TestResult:
     test = tested.test
     weaknesses = sorted(weaknesses, key=lambda each: (bool(each.accepted_by), each not in planned.weaknesses))
-    requests = _requests(faults[-1:])
-    request = _worst([each for each in requests if each.service == test.service] or requests)
+    requests = _requests(faults[-1:] if tested.verdict is Verdict.PASS else faults)
+    request = _worst([each for each in requests if test.service == each.service or each.verdict is Verdict.FAIL])
+    request = request or _worst(requests)
     lines = [line for weakness in weaknesses for line in _weakness_lines(weakness, planned)]
     failed_otherwise = [fault for fault in faults if has_other_failure(fault, weaknesses)]
     lines += map(wording.outcome, failed_otherwise or (() if lines else faults[-1:]))
@@ -262,7 +293,7 @@ def _untested(omitted: Untested, faults: tuple[Experiment, ...]) -> TestResult:
 
 def _load(load: Load) -> TestResult:
     namespace, _, workload = load.target.rpartition("/")
-    is_temporary = namespace.rpartition(":")[2].startswith(_TEMPORARY_NAMESPACES)
+    is_temporary = namespace.rpartition(":")[2].startswith(_TEMPORARY_NAMESPACE)
     limited = [metric for metric in load.metrics if metric.budget is not None]
     return TestResult(
         name=" ".join(filter(None, (load.name, load.variant, workload if is_temporary else load.target))),
@@ -310,8 +341,10 @@ def _own(run: Run) -> Iterator[TestResult]:
 
 def _fault(attempts: Sequence[Experiment]) -> TestResult:
     fault = min(attempts, key=lambda each: VERDICTS.index(each.verdict))
-    limited = [request for request in fault.targets if request.budget_s is not None]
-    request = _worst(limited or _requests([fault]))
+    request = _worst(_requests([fault]))
+    other = _worst(each for each in fault.targets if each.kind not in APPLICATION_KINDS and each.budget_s is not None)
+    measured = _outage(request) or ("no service was probed" if fault.injected else "")
+    measured += f"; {_outage(other)}{wording.limit_suffix(other)}" if other and other.affected_s else ""
     lines = [
         f"{each.name}: {each.verdict.value}: longest outage {wording.longest_outage(each)}{wording.limit_suffix(each)},"
         f" {each.failed} of {each.requests} requests failed"
@@ -327,8 +360,8 @@ def _fault(attempts: Sequence[Experiment]) -> TestResult:
         verdict=fault.verdict,
         title=fault.title,
         services=_services(attempts),
-        limit=_limit(request) or (_OWN_LIMIT if fault.test else ""),
-        measured=_outage(request),
+        limit=_limit(request) or _limit(other) or (_OWN_LIMIT if fault.test else ""),
+        measured=measured,
         message="" if fault.verdict is Verdict.PASS else "\n".join([wording.outcome(fault), *lines]),
         seconds=_seconds(attempts),
         has_run=fault.verdict is not Verdict.NOT_APPLICABLE,
@@ -341,7 +374,7 @@ def _services(faults: Iterable[Experiment]) -> tuple[str, ...]:
 
 
 def _requests(faults: Iterable[Experiment]) -> list[RequestResult]:
-    return [each for fault in faults for each in fault.targets if each.kind in _APPLICATION_KINDS and each.requests]
+    return [each for fault in faults for each in fault.targets if each.kind in APPLICATION_KINDS and each.requests]
 
 
 def _worst(requests: Iterable[RequestResult]) -> RequestResult | None:

@@ -25,7 +25,7 @@ from evenkeel.base.inputs.limits import MAX_RESPONSE_MIB, MIB
 from evenkeel.base.result import migrations
 from evenkeel.base.result.model import Cluster, Matrix, Run, State, Summary, encode
 from evenkeel.base.result.plan import PlanResult
-from evenkeel.report.changes import share_tests
+lazy from evenkeel.report import points
 
 RUNS_DIRECTORY_ENV_VAR = "EVENKEEL_RUNS"
 LATEST_LINK_NAME = "latest"
@@ -196,6 +196,12 @@ def sample_files(run: Run, directory: Path) -> list[str]:
 def find_previous_run(file: Path, run: Run) -> Run | None:
     """Return the newest comparable run that shares a test with `run`, whose run.json is `file`, from beside it."""
     return next((before for before in earlier_runs(file, run) if share_tests(before, run)), None)
+
+
+def share_tests(old_run: Run, new_run: Run) -> bool:
+    """Return whether any test is in both runs."""
+    old, new = ({point.subject for point in points.extract(run)} for run in (old_run, new_run))
+    return any(subject.kind in points.TEST_KINDS for subject in old & new)
 
 
 def earlier_runs(file: Path, run: Run) -> Iterator[Run]:

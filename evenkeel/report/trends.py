@@ -6,28 +6,14 @@ Each of these is a subject, and its result in one run is a point.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
-from enum import StrEnum
+from collections.abc import Iterable, Sequence
 
 from msgspec import Struct
 
-from evenkeel.base.result.model import Verdict
+from evenkeel.base.result.model import Run, Verdict
+from evenkeel.base.result.regressions import Status as Status
 from evenkeel.report import points, shift
 from evenkeel.report.points import Kind, SubjectResult, TrackedSubject
-
-
-class Status(StrEnum):
-    """The state of a subject in the last night, compared with its earlier results."""
-
-    NEW = "new"  # failing, but not in the previous run that evaluated it
-    RETURNED = "returned"  # like `NEW`, but it had been fixed before
-    STILL_FAILING = "still failing"
-    FIXED = "fixed"
-    ACCEPTED = "accepted"  # it failed in the previous run, and now a waiver or the baseline covers it
-    GOOD = "good"
-    UNKNOWN = "unknown"
-    ABSENT = "not run"  # in the last night
-
 
 FAILING = (Status.NEW, Status.RETURNED, Status.STILL_FAILING)
 
@@ -64,13 +50,25 @@ class Trend(Struct, kw_only=True):
 
     @property
     def is_explained(self) -> bool:
-        """Whether another subject has the same latest result, and says more about it."""
-        return self.last is not None and self.last.is_explained
+        """Whether findings or weaknesses stand for its latest failure, because they say more about it."""
+        failed = self.history[self.failures[-1].last] if self.failures else None
+        return failed is not None and failed.is_explained
+
+    @property
+    def open_failure(self) -> Failure | None:
+        """The failure that was its latest conclusive result, if one was."""
+        verdicts = (point.verdict for point in reversed(self.history) if point and point.verdict is not Verdict.UNKNOWN)
+        return self.failures[-1] if self.failures and next(verdicts) is Verdict.FAIL else None
 
     @property
     def seconds(self) -> list[float]:
         """The measured durations in seconds, oldest first."""
         return [point.seconds for point in self.history if point and point.seconds is not None]
+
+
+def of_runs(runs: Sequence[Run]) -> list[Trend]:
+    """Return the trends of runs that the user has named, oldest first. Controls of different scopes are kept apart."""
+    return compute_trends([points.extract(run, scope) for run, scope in zip(runs, points.scopes(runs), strict=True)])
 
 
 def compute_trends(runs: Sequence[Sequence[SubjectResult]], tonight: int = 1) -> list[Trend]:
@@ -87,6 +85,7 @@ def compute_trends(runs: Sequence[Sequence[SubjectResult]], tonight: int = 1) ->
                 if point.verdict is not Verdict.UNKNOWN:
                     latest[point.subject] = point
     retested = [points.retests_of(run_points) for run_points in runs]
+    last_attempts = _last_attempts(runs)
     trends = []
     for subject, series in by_subject.items():
         if tested_by := {name for point in series if point for name in point.tested_by}:
@@ -95,8 +94,10 @@ def compute_trends(runs: Sequence[Sequence[SubjectResult]], tonight: int = 1) ->
                 point or (None if tested_by.isdisjoint(names) else passed)
                 for point, names in zip(series, retested, strict=True)
             ]
+        if subject.kind is Kind.PLANNED:
+            series = _with_closures(series, retested)
         trends.append(trend := Trend(subject=subject, history=series))
-        has_run = any(series[max(len(runs) - tonight, _last_attempt(subject, by_subject)) :])
+        has_run = any(series[max(len(runs) - tonight, last_attempts.get(_attempt_of(subject), 0)) :])
         if subject.kind is Kind.RECOVERY:
             _set_duration_status(trend, has_run=has_run)
         else:
@@ -106,12 +107,29 @@ def compute_trends(runs: Sequence[Sequence[SubjectResult]], tonight: int = 1) ->
     return trends
 
 
-def _last_attempt(subject: TrackedSubject, by_subject: Mapping[TrackedSubject, Sequence[SubjectResult | None]]) -> int:
-    """Return the index of the last run that should have had a result of a cell or a finding; 0 for other subjects."""
-    if subject.kind is Kind.SCENARIO:
-        return len(by_subject[subject]) - 1  # every run has the whole matrix
-    control = by_subject.get(TrackedSubject(Kind.CONTROL, subject.name), ()) if subject.kind is Kind.FINDING else ()
-    return max((number for number, point in enumerate(control) if point), default=0)
+def _with_closures(series: Iterable[SubjectResult | None], retested: Iterable[set[str]]) -> list[SubjectResult | None]:
+    """Add a pass to a failed planned test in the run in which the last of its generated tests has passed."""
+    closed: list[SubjectResult | None] = []
+    failed = None
+    for point, names in zip(series, retested, strict=True):
+        failed = point or (points.after_retests(failed, names) if failed and failed.closed_by else None)
+        closed.append(point or (failed if failed and failed.verdict is Verdict.PASS else None))
+    return closed
+
+
+def _attempt_of(subject: TrackedSubject) -> str | None:
+    """Return the key in `_last_attempts` of a cell or a finding."""
+    return {Kind.SCENARIO: "", Kind.FINDING: subject.name}.get(subject.kind)
+
+
+def _last_attempts(runs: Sequence[Sequence[SubjectResult]]) -> dict[str | None, int]:
+    """Return the last run of each control, and under "" that of the matrix. What it lacks is not carried past it."""
+    return {
+        point.subject.name if point.subject.kind is Kind.CONTROL else "": number
+        for number, run_points in enumerate(runs)
+        for point in run_points
+        if point.subject.kind in (Kind.CONTROL, Kind.SCENARIO)
+    }
 
 
 def _failures(series: Sequence[SubjectResult | None]) -> list[Failure]:

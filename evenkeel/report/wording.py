@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import UTC
 from typing import Any
@@ -27,7 +27,7 @@ from evenkeel.base.result.model import (
 from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.probe_summary import bare_reason
 from evenkeel.base.result.reasons import ReasonCode
-from evenkeel.base.result.regressions import Regression
+from evenkeel.base.result.regressions import Life, Regression, Status
 from evenkeel.base.result.verdict import VERDICTS
 from evenkeel.base.wording import INLINE_CODE as INLINE_CODE
 from evenkeel.base.wording import join_truncated
@@ -35,8 +35,17 @@ from evenkeel.base.wording import one_line as one_line
 from evenkeel.base.wording import printable as printable
 from evenkeel.base.wording import strip_backticks as strip_backticks
 from evenkeel.report import conformance_wording, services
+lazy from evenkeel.report import results
 
 MAX_REGRESSIONS = 3
+MAX_NAMES = 4
+_CHANGED = {
+    Status.NEW: ("new failure", ""),
+    Status.RETURNED: ("failure", " returned"),
+    Status.FIXED: ("test", " fixed"),
+    Status.ACCEPTED: ("failure", " accepted"),
+}
+_LISTED = (*_CHANGED, Status.STILL_FAILING, Status.UNKNOWN, Status.ABSENT)
 LAYERS = {
     "system": "System resource",
     "application": "Application",
@@ -250,26 +259,52 @@ def headline(run: Run) -> str:
     """Summarize the run in one sentence."""
     if run.conformance is not None and run.state is State.FINISHED:
         return printable(conformance_wording.headline(run.conformance))
+    if _has_several_kinds(run) and run.state is State.FINISHED:
+        return with_part(run, _describe_tests(run))
     if run.plan is not None and run.state is State.FINISHED:
         return with_part(run, _describe_plan(run, run.plan))
     return with_part(run, _describe_verdict(run))
+
+
+def _has_several_kinds(run: Run) -> bool:
+    """Return whether neither the controls nor the plan describe the run alone, as in a night."""
+    has_controls = any(control.layer not in (TESTS_LAYER, ENVIRONMENT_LAYER) for control in run.controls)
+    has_own_tests = bool(run.passed_tests or run.skipped_tests or any(fault.test for fault in run.experiments))
+    if run.plan is None:
+        return has_own_tests and not has_controls
+    return has_controls or has_own_tests or bool(run.loads) or any(c.layer == TESTS_LAYER for c in run.controls)
+
+
+def _describe_tests(run: Run) -> str:
+    """Count the tests, and name those that decide the verdict."""
+    tests = results.of_run(run)
+    ordered = sorted(tests, key=lambda test: test.kind is results.TestKind.CONTROL)
+    if failed := [test.name for test in ordered if test.verdict is Verdict.FAIL]:
+        return printable(f"{results.tally(tests)}. Failed: {join_truncated(failed, 3)}.")
+    unknown = [test.name for test in ordered if test.verdict is Verdict.UNKNOWN]
+    doubts = [
+        services.exit_reason(run.services),
+        f"no result for {join_truncated(unknown, 3)}" if unknown else "",
+        f"{count(len(run.plan.unconfirmed), 'weakness')} not confirmed" if run.plan and run.plan.unconfirmed else "",
+        "something was left broken" if run.plan and run.plan.left_broken else "",
+        f"{count(len(run.problems), 'problem')} prevented something from being read" if run.problems else "",
+    ]
+    doubt = "; ".join(filter(None, doubts)) or ("not everything could be evaluated" if run.summary.exit_code else "")
+    opening = "Inconclusive: " if run.summary.exit_code else "Tolerated: "
+    return printable(f"{results.tally(tests)}. {opening}{doubt}." if doubt else f"{results.tally(tests)}.")
 
 
 def _describe_plan(run: Run, plan: PlanResult) -> str:
     """Return the headline of a run of `evenkeel prove`, with the numbers of weaknesses and tests.
 
     If there is no weakness to fix, the headline starts with whatever keeps the run from being a full pass. Such a run
-    gets the ordinary headline instead if it has failed for another reason, or has run only pytest tests and nothing
-    from the plan.
+    gets the ordinary headline instead if it has failed for another reason.
     """
     with_result = [test.test for test in plan.tested if test.verdict is not Verdict.UNKNOWN]
     tests = f"{count(len(with_result), 'test')} of {count(len({test.service for test in with_result}), 'service')}"
     accepted = sum(weakness.is_excused for weakness in plan.weaknesses)
     to_fix = sum(not weakness.accepted_by for weakness in plan.weaknesses)
-    has_only_pytest_tests = not (plan.tested or plan.untested) and (
-        run.passed_tests or any(fault.test for fault in run.experiments)
-    )
-    if not to_fix and (has_only_pytest_tests or run.summary.verdict is Verdict.FAIL):
+    if not to_fix and run.summary.verdict is Verdict.FAIL:
         return _describe_verdict(run)
     without_result = len(plan.untested) + len(plan.tested) - len(with_result)
     doubts = [
@@ -351,27 +386,35 @@ def _describe_verdict(run: Run) -> str:
 
 
 def describe_diff(earlier: RunDiff) -> str:
-    """Summarize the changes since an earlier run, and what has changed around each new failure."""
-    cell_changes = earlier.matrix_changes
+    """Return `diff_lines` as a paragraph."""
+    return " ".join(diff_lines(earlier))
+
+
+def diff_lines(earlier: RunDiff) -> list[str]:
+    """Say what has become of the tests since the earlier runs, and what has changed around each new failure."""
     started = format_time(earlier.started)[:16]
-    changed = []
-    for direction, controls, tests in (
-        ("worse", earlier.worse, earlier.worse_tests),
-        ("better", earlier.better, earlier.better_tests),
-    ):
-        cells = sum(change.worse is (direction == "worse") for change in cell_changes)
-        if amount := counts({"cell": cells, "control": len(controls), "test": len(tests)}):
-            changed.append(f"{amount} {direction}")
-    if not changed and not earlier.shared:
-        return f"Not compared: the run of {started} is not known to have any of these tests."
-    unchanged = f"nothing is worse or better in the {count(earlier.shared or 0, 'test')} that both runs have"
-    rest = f" Not compared: {count(earlier.unshared, 'test')} that only one of them has." if earlier.unshared else ""
+    if earlier.tests is None or not (earlier.shared or earlier.matrix_changes):
+        return [f"Not compared: the run of {started} is not known to have any of these tests."]
+    statuses = Counter(life.status for life in earlier.tests)
+    cells = Counter("worse" if change.worse else "better" for change in earlier.matrix_changes)
+    changed = [count(statuses[each], noun) + verb for each, (noun, verb) in _CHANGED.items() if statuses[each]]
+    changed += [f"{count(cells[each], 'cell')} {each}" for each in ("worse", "better") if cells[each]]
+    unchanged = f"nothing is new or fixed in the {count(earlier.shared or 0, 'test')} that both runs have"
+    names = defaultdict(list)
+    for life in sorted(earlier.tests, key=lambda life: (_LISTED.index(life.status), life.failing_since or "~")):
+        names[_life_title(life)].append(life.test)
+    lists = [f"{title}: {join_truncated(tests, MAX_NAMES)}." for title, tests in names.items()]
     causes = [_describe_regression(regression) for regression in earlier.regressions[:MAX_REGRESSIONS]]
     if more := earlier.regressions[MAX_REGRESSIONS:]:
         causes.append(f"run.json has {count(len(more), 'more regression')}.")
-    if causes and not changed:  # a run in between had fixed them
-        return " ".join(causes)
-    return " ".join([f"Since {started}: {', '.join(changed) or unchanged}.{rest}", *causes])
+    return [f"Since {started}: {', '.join(changed) or unchanged}.", *map(printable, lists), *causes]
+
+
+def _life_title(life: Life) -> str:
+    since = f"failing since {life.failing_since[:10]}" if life.failing_since else ""
+    if life.status in (Status.ABSENT, Status.UNKNOWN):
+        return ", and ".join(filter(None, (life.status, since))).capitalize()
+    return (since if since and life.status is Status.STILL_FAILING else life.status).capitalize()
 
 
 def _describe_regression(regression: Regression) -> str:

@@ -16,7 +16,7 @@ from evenkeel.base.installation.version import own_version
 from evenkeel.base.result.model import Cluster, Origin, Profile, Run, State, Tool, add_seconds, timestamp
 from evenkeel.base.result.regressions import Inventory
 from evenkeel.base.result.verdict import summarize
-from evenkeel.report import changes, overwriting, runs
+from evenkeel.report import overwriting, runs
 from evenkeel.report.generated_tests import GeneratedTests
 lazy from evenkeel.report import regressions
 
@@ -160,7 +160,7 @@ class RunWriter:
         if self._since is not None:
             return self._since
         replaced = self._replaced
-        if replaced is not None and runs.comparable(replaced, self.run) and changes.share_tests(replaced, self.run):
+        if replaced is not None and runs.comparable(replaced, self.run) and runs.share_tests(replaced, self.run):
             return replaced
         if self.directory is not None and runs.is_run_directory(self.directory):
             return runs.find_previous_run(self.directory / runs.RUN_FILE, self.run)

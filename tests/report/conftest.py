@@ -54,6 +54,7 @@ def _with_malicious_text(run: Run) -> Run:
         "basis",
         "strength",
         "code",
+        "status",
         "reason_code",
     } | times
 

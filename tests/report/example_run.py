@@ -44,6 +44,7 @@ from evenkeel.base.result.model import (
     Window,
     timestamp,
 )
+from evenkeel.base.result.regressions import Life, Status
 from evenkeel.base.result.verdict import summarize
 from evenkeel.report import formats, runs
 from tests.report.example_load import autoscaling_load, isolation_load
@@ -138,8 +139,8 @@ def example(findings: int = 6) -> Run:
                 Change(service="shop/pay", scenario=Scenario.DRAIN, worse=True),
                 Change(service="shop/cart", scenario=Scenario.DRAIN, worse=False),
             ],
-            worse=["REC-12"],
-            better=["APP-04"],
+            shared=12,
+            tests=[Life(test="REC-12", status=Status.NEW), Life(test="APP-04", status=Status.FIXED)],
             failed=["APP-01", "APP-04"],
         ),
         cluster=Cluster(

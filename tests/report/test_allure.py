@@ -17,13 +17,14 @@ def results(run: Run) -> dict[str, dict[str, Any]]:
     return {result["name"].split()[0]: result for result in documents}
 
 
-def test_every_control_and_experiment_is_one_result(run: Run) -> None:
-    assert set(results(run)) == {c.id for c in run.controls} | {e.fault for e in run.experiments}
+def test_every_control_that_applies_and_every_fault_and_load_test_is_one_result(run: Run) -> None:
+    controls = {c.id for c in run.controls} - {"LCM-08"}
+    assert set(results(run)) == controls | {e.fault for e in run.experiments} | {load.name for load in run.loads}
 
 
 @pytest.mark.parametrize(
     ("name", "status"),
-    [("APP-01", "failed"), ("SYS-17", "broken"), ("APP-09", "skipped"), ("LCM-08", "skipped"), ("SYS-01", "passed")],
+    [("APP-01", "failed"), ("SYS-17", "broken"), ("APP-09", "skipped"), ("SYS-01", "passed")],
 )
 def test_verdicts_map_to_allure_statuses(run: Run, name: str, status: str) -> None:
     assert results(run)[name]["status"] == status

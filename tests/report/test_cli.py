@@ -56,7 +56,7 @@ def test_rendering_again_leaves_no_stale_allure_result(base: Path, run: Run) -> 
     run.controls = run.controls[:1]
     runs.write_run(run, base / "latest")
     RUNNER.invoke(app, RENDER)
-    expected = 1 + len(run.experiments)
+    expected = 1 + len(run.experiments) + len(run.loads)
     assert len(list((base / "latest" / "allure-results").glob("*-result.json"))) == expected
 
 

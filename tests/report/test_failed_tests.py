@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.model import TESTS_LAYER, Run, State, Verdict
 from evenkeel.cli import annotations
 from evenkeel.report import runs
-from evenkeel.report.evidence import page, retests
+from evenkeel.report.evidence import page, rows
 from evenkeel.report.exchange import csv, openmetrics, openreports, sarif
 from tests.packaging.test_custom_controls import run as run_module
 
@@ -129,7 +129,7 @@ def test_evidence_closes_a_failure_once_its_test_passes(audited: tuple[Path, sub
     assert run.passed_tests == ["own/test_plain.py::test_fine"]
     passed = ["own/test_plain.py::test_false", "own/test_call.py::test_it"]
     later = replace(run, started="2999-01-01T00:00:00.000Z", controls=[], passed_tests=passed)
-    closed = {failure.subject.name for failure in retests.failures([run, later]) if failure.retest}
+    closed = {row.name for row in rows.of_runs([run, later], later.started) if row.failures and not row.is_open}
     assert closed == {"own/test_plain.py::test_false", "own/test_call.py"}
 
 

@@ -6,7 +6,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from evenkeel.base.result.model import Run, State
+from evenkeel.base.result.model import Run, State, VerdictCounts
 from evenkeel.base.result.verdict import summarize
 from evenkeel.report import junit
 
@@ -15,11 +15,10 @@ def parse_report(run: Run) -> ElementTree.Element:
     return ElementTree.fromstring(junit.render(run).encode())
 
 
-def test_every_control_and_experiment_is_one_case(run: Run) -> None:
-    root = parse_report(run)
-    names = [case.get("name", "") for case in root.iter("testcase")]
-    assert len(names) == len(run.controls) + len(run.experiments)
-    assert {name.split()[0] for name in names} == {c.id for c in run.controls} | {e.fault for e in run.experiments}
+def test_every_control_that_applies_and_every_fault_and_load_test_is_one_case(run: Run) -> None:
+    names = [case.get("name", "").split()[0] for case in parse_report(run).iter("testcase")]
+    controls = [c.id for c in run.controls if c.id != "LCM-08"]
+    assert sorted(names) == sorted([*controls, *(e.fault for e in run.experiments), *(each.name for each in run.loads)])
 
 
 def test_the_failure_matrix_comes_first_and_is_not_counted_as_a_test(run: Run) -> None:
@@ -33,8 +32,9 @@ def test_the_counts_are_those_of_the_run(run: Run) -> None:
     root = parse_report(run)
     controls = run.summary.controls
     experiments = run.summary.experiments
-    assert int(root.get("failures", "")) == controls.fail + experiments.fail
-    assert int(root.get("skipped", "")) == sum(t.unknown + t.waived + t.not_applicable for t in (controls, experiments))
+    totals = controls, experiments, VerdictCounts.from_verdicts(load.verdict for load in run.loads)
+    assert int(root.get("failures", "")) == sum(total.fail for total in totals)
+    assert int(root.get("skipped", "")) == sum(total.unknown + total.waived for total in totals)
     assert int(root.get("tests", "")) == sum(int(suite.get("tests", "")) for suite in root)
     assert root.get("errors") == "0"
 

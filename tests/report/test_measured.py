@@ -14,7 +14,7 @@ from evenkeel.base.result.matrix import Basis, Cause, Cell, Effect, Matrix, Row,
 from evenkeel.base.result.measurement import measured_cell, with_measurements, worst_measurement
 from evenkeel.base.result.model import Experiment, ProbeGap, Proof, RequestResult, Run, Verdict
 from evenkeel.chaos.prove.judge.findings import Findings
-from evenkeel.report import changes, html, junit, markdown, matrix
+from evenkeel.report import comparison, html, junit, markdown, matrix
 from evenkeel.report.terminal import text
 from tests.report.measurements import CART, ONE_THIRD, buckets, experiment, target
 
@@ -239,7 +239,7 @@ def test_only_measurements_of_the_same_target_are_compared(
     run: Run, before: list[Experiment], after: list[Experiment], worse: list[bool]
 ) -> None:
     cell = replace(OK, allowed_s=5)
-    differences = changes.matrix_changes(with_cell(run, cell, *before), with_cell(run, cell, *after))
+    differences = comparison.matrix_changes(with_cell(run, cell, *before), with_cell(run, cell, *after))
     assert [change.worse for change in differences] == worse
 
 
@@ -255,7 +255,7 @@ def test_only_measurements_of_the_same_target_are_compared(
 def test_another_target_or_basis_is_no_change_but_becoming_unknown_is_worse(
     run: Run, after: Cell, worse: list[bool]
 ) -> None:
-    differences = changes.matrix_changes(with_cell(run, LIMITED), with_cell(run, after))
+    differences = comparison.matrix_changes(with_cell(run, LIMITED), with_cell(run, after))
     assert [change.worse for change in differences] == worse
 
 

@@ -42,15 +42,11 @@ def test_the_headline_says_what_was_measured(run: Run, headline: str) -> None:
 
 
 @FORMATS
-def test_weaknesses_come_before_the_fixes_of_the_application_and_none_is_for_the_cluster(
-    render: Callable[[Run], str],
-) -> None:
+def test_weaknesses_come_first_and_no_fix_is_for_an_untested_cell(render: Callable[[Run], str]) -> None:
     report = render(planned(CUT))
-    first, _, estimated = report.partition("Fix first")[2].partition("Fixes from the estimates")
-    assert "14 of 410 requests" in first
-    assert "Run two pods" in estimated
-    assert ONE_NODE.remedy not in estimated
-    assert "Not in this verdict" not in report
+    assert "14 of 410 requests" in report.partition("Fix first")[2]
+    for absent in ("Run two pods", ONE_NODE.remedy, "Not in this verdict"):
+        assert absent not in report
 
 
 @FORMATS
@@ -92,12 +88,13 @@ def test_the_requests_that_show_a_weakness_do_not_pass_in_its_fault() -> None:
 
 def test_a_weakness_fails_in_junit_unless_it_is_accepted_or_not_confirmed() -> None:
     run = planned(STUCK, ACCEPTED, unconfirmed=[replace(SUSPECTED, dependency="shop/pay")])
-    cases = ElementTree.fromstring(junit.render(run)).iterfind("*[@name='evenkeel.weaknesses']/testcase")
-    assert {case.get("name"): case[0].tag for case in cases} == {
-        "no-recovery shop/web -> shop/db": "failure",
-        "cut-at-shutdown shop/cart": "skipped",
-        "no-recovery shop/web -> shop/pay": "skipped",
-    }
+    root = ElementTree.fromstring(junit.render(run))
+    failed = root.iterfind("*[@name='evenkeel.planned']/testcase[failure]")
+    assert [case.get("name") for case in failed] == ["no-recovery Deployment shop/web shop/db"]
+    assert [each.get("name") for each in root.iterfind("*[@name='evenkeel.remarks']//property")] == [
+        "Not confirmed",
+        "Accepted",
+    ]
 
 
 def test_no_text_of_a_weakness_becomes_markup() -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from evenkeel.base.result.model import Origin, State
-from evenkeel.report import formats, runs
+from evenkeel.report import allure, formats, runs
 from evenkeel.report.writer import RunHeader, RunWriter
 from tests.report.example_run import example
 from tests.sources.files import write
@@ -55,9 +55,9 @@ def test_a_later_run_deletes_only_the_outdated_files_of_evenkeel(tmp_path: Path)
     others = {"faults/01-diagram.svg": "<svg/>", "allure-results/a-result.json": "{}"}
     others["faults/postmortem.html"] = next(tmp_path.glob("faults/*.svg")).read_text()
     write(tmp_path, others)
-    finished(tmp_path, "2026-01-31T09:30:00.000Z")
+    current = allure.render(finished(tmp_path, "2026-01-31T09:30:00.000Z").run)
     left = [*tmp_path.glob("faults/*"), *tmp_path.glob("allure-results/*-result.json")]
-    assert {str(file.relative_to(tmp_path)) for file in left} == others.keys()
+    assert {str(file.relative_to(tmp_path)) for file in left if file.name not in current} == others.keys()
 
 
 def test_a_rejected_run_leaves_the_earlier_run_as_it_was(tmp_path: Path) -> None:

@@ -32,7 +32,7 @@ from evenkeel.base.result.matrix import Matrix as Matrix
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.reasons import ReasonCode, ReasonCodeField
-from evenkeel.base.result.regressions import Inventory, Regression
+from evenkeel.base.result.regressions import Inventory, Life, Regression
 from evenkeel.base.result.services import ServiceResult
 
 SCHEMA: Literal["evenkeel.run/v1"] = "evenkeel.run/v1"
@@ -213,6 +213,7 @@ class Control(Struct, kw_only=True, frozen=True):
     reason_code: ReasonCodeField = ReasonCode.NONE
     findings: list[Finding] = []
     doubts: list[Doubt] = []
+    partial: Annotated[bool, Meta(description="true: a part of a joined night has no result for it")] = False
     checked: Annotated[
         dict[str, int],
         Meta(
@@ -509,20 +510,19 @@ class Change(Struct, kw_only=True, frozen=True):
 
 
 class RunDiff(Struct, kw_only=True, frozen=True):
-    """The differences from an earlier run. Controls are identified by their ids."""
+    """The differences from the earlier runs."""
 
-    run: Annotated[str, Meta(description="the id of the earlier run")]
+    run: Annotated[str, Meta(description="the id of the latest earlier run that has one of these tests")]
     started: Timestamp
     matrix_changes: list[Change] = field(default_factory=list, name="losses")
-    worse: Annotated[list[str], Meta(description="controls with a worse verdict now")] = []
-    better: Annotated[list[str], Meta(description="controls with a better verdict now")] = []
     failed: Annotated[
         list[str], Meta(description="controls that failed in the earlier run and were evaluated again")
     ] = []
-    worse_tests: Annotated[list[str], Meta(description="faults and load tests with a worse verdict now")] = []
-    better_tests: Annotated[list[str], Meta(description="faults and load tests with a better verdict now")] = []
     shared: Annotated[int | None, Meta(description="how many tests both runs have; null: not recorded")] = None
-    unshared: Annotated[int, Meta(description="how many tests only one of the runs has")] = 0
+    tests: Annotated[
+        list[Life] | None,
+        Meta(description="those that fail, were fixed, or have lost their result; null: not recorded"),
+    ] = None
     regressions: Annotated[list[Regression], Meta(description="what fails now, and passed when it last ran")] = []
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from enum import StrEnum
 from typing import Annotated
 
 from msgspec import Meta, Struct
@@ -14,6 +15,27 @@ Inventory = dict[str, dict[str, str]]
 UNREAD = "?"
 HELM_REVISION = "the Helm revision"
 POD_TEMPLATE = "the pod template"
+
+
+class Status(StrEnum):
+    """The state of a subject in the last night, compared with its earlier results."""
+
+    NEW = "new"  # failing, but not in the previous run that evaluated it
+    RETURNED = "returned"  # like `NEW`, but it had been fixed before
+    STILL_FAILING = "still failing"
+    FIXED = "fixed"
+    ACCEPTED = "accepted"  # it failed in the previous run, and now a waiver or the baseline covers it
+    GOOD = "good"
+    UNKNOWN = "unknown"
+    ABSENT = "not run"  # in the last night
+
+
+class Life(Struct, kw_only=True, frozen=True):
+    """What has become of a test."""
+
+    test: Annotated[str, Meta(examples=["shop/cart rollout"])]
+    status: Status
+    failing_since: Annotated[Timestamp | None, Meta(description="null: it has no open failure, or not known")] = None
 
 
 class Regression(Struct, kw_only=True, frozen=True):

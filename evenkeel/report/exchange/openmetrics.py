@@ -16,7 +16,7 @@ from prometheus_client.openmetrics.exposition import generate_latest
 from prometheus_client.registry import Collector
 
 from evenkeel.base.result.model import Run, Verdict, parse_timestamp
-from evenkeel.report import points, teams, wording
+from evenkeel.report import points, results, teams, wording
 from evenkeel.report.environments import rows_of
 from evenkeel.report.points import Kind, SubjectResult
 
@@ -112,13 +112,43 @@ def _gauges(run: Run) -> Iterator[tuple[str, str, Samples]]:
             for service in run.services
         ],
     )
-    yield "fault_state", f"Verdict of a fault: {STATE_HELP}.", samples(Kind.FAULT, _state, "fault")
+    yield "test_state", f"Verdict of a test that ran or should have: {STATE_HELP}.", _test_states(run_points)
+    lives = run.diff_from_earlier.tests or () if run.diff_from_earlier else ()
+    yield (
+        "test_status",
+        "A test that is new, returned, still failing, fixed, accepted, unknown or not run.",
+        [({"test": life.test, "status": life.status.value}, 1.0) for life in lives],
+    )
+    yield (
+        "test_failing_since_timestamp_seconds",
+        "When the open failure of a test began, as Unix time.",
+        [
+            ({"test": life.test}, parse_timestamp(life.failing_since).timestamp())
+            for life in lives
+            if life.failing_since
+        ],
+    )
+    worst_last = sorted(run.experiments, key=lambda fault: STATE_VALUES.get(fault.verdict, 0))
+    faults = {results.identity(fault): STATE_VALUES.get(fault.verdict, 0) for fault in worst_last}
+    yield (
+        "fault_state",
+        f"Verdict of a fault: {STATE_HELP}.",
+        [({"fault": name}, each) for name, each in faults.items()],
+    )
     yield "recovery_seconds", "Duration of an outage or a recovery.", samples(Kind.RECOVERY, seconds, "fault", "what")
     yield (
         "recovery_budget_seconds",
         "Limit for the duration of an outage or a recovery.",
         samples(Kind.RECOVERY, attrgetter("budget_s"), "fault", "what"),
     )
+
+
+def _test_states(run_points: Iterable[SubjectResult]) -> Samples:
+    return [
+        ({"test": point.subject.name, "kind": point.subject.kind.value}, _state(point))
+        for point in run_points
+        if point.subject.kind in points.TEST_KINDS and point.verdict is not Verdict.NOT_APPLICABLE
+    ]
 
 
 def _state(point: SubjectResult) -> float:

@@ -15,7 +15,8 @@ from urllib.parse import quote
 import msgspec
 
 from evenkeel.base.result.model import Control, Experiment, Finding, Run, State, Verdict
-from evenkeel.report import changes, coverage, services, wording
+from evenkeel.report import coverage, services, wording
+from evenkeel.report.results import fault_name
 
 SCHEMA = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json"
 LEVELS = {"critical": "error", "high": "error", "medium": "warning"}
@@ -28,7 +29,7 @@ def render(run: Run) -> str:
     """Return a SARIF log that contains one run."""
     controls = services.with_controls(run)
     rules = [_rule(c.id, c.title, c.why, c.remedy or c.how, _level(c), c.layer or "other") for c in controls]
-    faults = {changes.fault_name(e): e.title or e.name for e in run.experiments}
+    faults = {fault_name(e): e.title or e.name for e in run.experiments}
     rules += [_rule(name, title, title, title, "error", "recovery") for name, title in faults.items()]
     rule_indexes = {rule["id"]: number for number, rule in enumerate(rules)}
     results = [result for control in controls for result in _control_results(control)]
@@ -133,7 +134,7 @@ def _finding_result(control: Control, finding: Finding) -> Object:
 def _fault_result(experiment: Experiment) -> Object:
     undecided = experiment.verdict is Verdict.UNKNOWN
     return {
-        "ruleId": changes.fault_name(experiment),
+        "ruleId": fault_name(experiment),
         "kind": "open" if undecided else "fail",
         "level": "none" if undecided else "error",
         "message": _message(wording.outcome(experiment)),

@@ -15,7 +15,10 @@ from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind, WaiverSummary
 from evenkeel.report.trends import Trend, compute_trends
 
 NIGHT = timedelta(hours=12)
-"""The runs that start within this time before the last one belong to its night, such as an audit and its faults."""
+"""The runs that start within this time before the last one belong to its night, such as an audit and its faults.
+
+A run that has both is a night by itself.
+"""
 
 
 class History(Struct, kw_only=True):
@@ -75,7 +78,8 @@ def read(
     if not runs:
         return None
     last_run = index.read(latest.file)
-    nightfall = timestamp(parse_timestamp(latest.started) - NIGHT)
+    is_whole_night = last_run.plan is not None and last_run.matrix is not None and last_run.matrix.evaluated
+    nightfall = latest.started if is_whole_night else timestamp(parse_timestamp(latest.started) - NIGHT)
     trends = compute_trends(
         [points.merge(map(index.points, entries)) if entries[1:] else index.points(entries[0]) for entries in runs],
         tonight=sum(entries[-1].started >= nightfall for entries in runs),

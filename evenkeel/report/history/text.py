@@ -9,7 +9,7 @@ from rich.text import Text
 from evenkeel.base.result.model import Verdict
 from evenkeel.report.history import wording
 from evenkeel.report.history.series import History
-from evenkeel.report.points import Kind, SubjectResult
+from evenkeel.report.points import SubjectResult
 from evenkeel.report.terminal.console import STYLES, BufferedConsole, new_table
 from evenkeel.report.trends import Status, Trend
 from evenkeel.report.wording import count, duration, one_line
@@ -36,6 +36,7 @@ def render(history: History, *, width: int = 100, color: bool = False, everythin
     console.print(wording.headline(history), style="bold")
     _print_changes(console, "", wording.changes(history), history)
     _print_changes(console, "Still failing", wording.still_failing(history), history)
+    _print_changes(console, "Failed, and without a result in the last night", wording.not_retested(history), history)
     if history.expiring_waivers:
         expiring = new_table("Expires", "Control", "Findings", "Owner", "Why")
         for waiver in history.expiring_waivers[:MAX_ROWS]:
@@ -43,13 +44,13 @@ def render(history: History, *, width: int = 100, color: bool = False, everythin
             expiring.add_row(waiver.expires, waiver.control, finding_count, waiver.owner, waiver.justification)
         console.print("", "Waivers that expire soon", expiring, sep="\n")
     _print_matrix(console, history, everything=everything)
-    for title, noun, kind in (("Faults", "fault", Kind.FAULT), ("Controls", "control", Kind.CONTROL)):
+    for kind, noun in wording.TEST_NOUNS.items():
         if trends := history.trends_of_kind(kind):
             shown = [trend for trend in trends if everything or not wording.always_passed(trend)]
             strips = new_table("", "", "")
             for trend in shown:
                 strips.add_row(trend.subject.name, _verdict_strip(trend, RUNS_SHOWN_PER_ROW), trend.title)
-            console.print("", title, *([strips] if shown else []), sep="\n")
+            console.print("", f"{noun.capitalize()}s", *([strips] if shown else []), sep="\n")
             _print_passing_count(console, len(trends) - len(shown), noun)
     _print_recoveries(console, history.recoveries())
     return console.output

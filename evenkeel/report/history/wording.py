@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterable
 
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.model import State, Verdict
 from evenkeel.report import shift
 from evenkeel.report.history.series import History
-from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind
+from evenkeel.report.points import DOWN_NOW_SCENARIO, TEST_KINDS, Kind
 from evenkeel.report.trends import FAILING, Status, Trend
 from evenkeel.report.wording import count, duration, one_line
 
-KIND_ORDER = (Kind.SCENARIO, Kind.FAULT, Kind.RECOVERY, Kind.CONTROL, Kind.FINDING)
+KIND_ORDER = (Kind.SCENARIO, Kind.PLANNED, Kind.LOAD, Kind.FAULT, Kind.RECOVERY, Kind.CONTROL, Kind.FINDING)
+TEST_NOUNS = {Kind.PLANNED: "planned test", Kind.LOAD: "load test", Kind.FAULT: "fault", Kind.CONTROL: "control"}
 
 
 def scenario_title(part: str) -> str:
@@ -41,21 +43,24 @@ def headline(history: History) -> str:
         return "There is one run: changes are shown from the second run on."
     if history.last_run.state is not State.FINISHED:
         return "The last run did not finish: what it did not reach is not evaluated."
-    counts = Counter(trend.status for trend in (*changes(history), *still_failing(history)))
-    phrases = [
-        f"{counts[status]} {status.value}" for status in (*FAILING, Status.ACCEPTED, Status.FIXED) if counts[status]
-    ]
-    sentences = [f"Since the previous run: {', '.join(phrases)}."] if phrases else []
-    if untested := _not_retested(history):
+    listed = _count_statuses([*changes(history), *still_failing(history)])
+    tests = _count_statuses(trend for trend in history.trends if trend.subject.kind in TEST_KINDS)
+    sentences = [f"Since the previous run: {listed}."] if listed else []
+    if tests and tests != listed:
+        sentences.append(f"Counted in tests: {tests}.")
+    if untested := not_retested(history):
         sentences.append(f"The last night has no result for {count(len(untested), 'earlier failure')}.")
     return " ".join(sentences) or "Nothing fails in the last run, and nothing is fixed."
+
+
+def _count_statuses(trends: Iterable[Trend]) -> str:
+    counts = Counter(trend.status for trend in trends)
+    return ", ".join(f"{counts[each]} {each}" for each in (*FAILING, Status.ACCEPTED, Status.FIXED) if counts[each])
 
 
 def gate_failures(history: History, gate: str) -> list[Trend]:
     """Return the problems of the last night that fail the `--fail-on` gate `regression`, `new` or `any`."""
     failing = [trend for trend in history.trends if trend.status in FAILING]
-    # A later run may have closed the weakness by its generated test, without repeating the planned fault.
-    failing = [trend for trend in failing if trend.history[-1] or not trend.is_explained]
     predicates = {
         "regression": lambda trend: trend.regressed,
         "new": lambda trend: trend.status is not Status.STILL_FAILING,
@@ -74,22 +79,15 @@ def still_failing(history: History) -> list[Trend]:
     return _with_status(history, Status.STILL_FAILING)
 
 
-def _not_retested(history: History) -> list[Trend]:
+def not_retested(history: History) -> list[Trend]:
     """Return what failed when it last had a result, and has none in the last run."""
-    return [trend for trend in _with_status(history, Status.ABSENT, Status.UNKNOWN) if _last_failed(trend)]
-
-
-def _last_failed(trend: Trend) -> bool:
-    verdicts = [point.verdict for point in trend.history if point and point.verdict is not Verdict.UNKNOWN]
-    return verdicts[-1:] == [Verdict.FAIL]
+    return [trend for trend in _with_status(history, Status.ABSENT, Status.UNKNOWN) if trend.open_failure]
 
 
 def _with_status(history: History, *statuses: Status) -> list[Trend]:
-    """Return the trends with these statuses, sorted. A control is omitted if its findings are listed."""
-    matching = [trend for trend in history.trends if trend.status in statuses and not trend.is_explained]
-    redundant = [(Kind.CONTROL, trend.subject.name) for trend in matching if trend.subject.kind is Kind.FINDING]
+    """Return the trends with these statuses that stand for a failure, sorted."""
     return sorted(
-        (trend for trend in matching if (trend.subject.kind, trend.subject.name) not in redundant),
+        (trend for trend in history.trends if trend.status in statuses and not trend.is_explained),
         key=lambda t: (statuses.index(t.status), KIND_ORDER.index(t.subject.kind), t.since_run_index or 0, t.subject),
     )
 
@@ -102,7 +100,9 @@ def describe_trend(trend: Trend, history: History) -> str:
     title = one_line(trend.title)
     if trend.status is Status.RETURNED:
         return f"{title} (it was fixed on {history.date_of(trend.failures[-2].fixed)})".lstrip()
-    if trend.status is not Status.STILL_FAILING:
+    if trend.status in (Status.ABSENT, Status.UNKNOWN) and trend.open_failure:
+        since = history.date_of(trend.open_failure.first)
+    elif trend.status is not Status.STILL_FAILING:
         return title
     return f"{title} (since {since})" if title else f"since {since}"
 

@@ -10,9 +10,9 @@ import msgspec
 
 from evenkeel.base.result.model import Verdict
 from evenkeel.report import table
-from evenkeel.report.changes import CHANGE_KINDS
-from evenkeel.report.comparison import Comparison, Row, Timing
+from evenkeel.report.comparison import CHANGE_KINDS, Comparison, Row
 from evenkeel.report.escaping import escape_markdown
+from evenkeel.report.timings import Timing
 from evenkeel.report.wording import count, duration, format_time, printable
 
 HEADINGS = {"outage": "Longest outage", "time": "Recovery steps with a limit", "step": "Recovery timeline"}
@@ -82,8 +82,8 @@ def _blocks(comparison: Comparison, syntax: Syntax) -> list[str]:
         rows = [
             [escape(c.control), *(v.value if v else "not run" for v in c.verdicts), escape(c.title)] for c in controls
         ]
-        add(f"Controls: {kind}", ["Control", old_label, new_label, "Requirement"], rows, 4)
-    for kind in ("new", "gone"):
+        add(f"Tests: {kind}", ["Test", old_label, new_label, "Requirement"], rows, 4)
+    for kind in ("new", "fixed"):
         findings = [(f.control, f.finding) for f in comparison.findings if f.kind == kind]
         rows = [[escape(item) for item in (name, f.object, f.path, f.message)] for name, f in findings]
         add(f"Findings: {kind}", ["Control", "Object", "Field", "Finding"], rows, 4)
@@ -118,18 +118,18 @@ def describe_control_changes(comparison: Comparison, escape: Callable[[str], str
     old_label, new_label = map(escape, comparison.labels)
     controls, findings = (Counter(c.kind for c in changes) for changes in (comparison.controls, comparison.findings))
     only = [
-        f"{count(controls[kind], 'control')} only in {label}"
+        f"{count(controls[kind], 'test')} only in {label}"
         for kind, label in (("not run", old_label), ("not run before", new_label))
         if controls[kind]
     ]
     rest = f" Not compared: {', '.join(only)}." if only else ""
     if not comparison.shared_controls:
-        return f"No control is in both runs.{rest}"
+        return f"No test is in both runs.{rest}"
     if not (controls["worse"] or controls["better"] or findings):
-        return f"The controls that both runs have give the same results in {old_label} and {new_label}.{rest}"
+        return f"The tests that both runs have give the same results in {old_label} and {new_label}.{rest}"
     return (
-        f"From {old_label} to {new_label}: controls {controls['worse']} worse, {controls['better']} better; "
-        f"findings {findings['new']} new, {findings['gone']} gone.{rest}"
+        f"From {old_label} to {new_label}: tests {controls['worse']} worse, {controls['better']} better; "
+        f"findings {findings['new']} new, {findings['fixed']} fixed.{rest}"
     )
 
 

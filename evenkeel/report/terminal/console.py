@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from io import StringIO
 from typing import Any
 
-from rich.console import Console
+from rich.console import Console, ConsoleOptions, RenderableType, RenderResult
+from rich.measure import Measurement
 from rich.table import Table
 from rich.text import Text
 
@@ -14,6 +15,7 @@ from evenkeel.base.result.model import Verdict
 from evenkeel.base.wording import without_ci_commands
 from evenkeel.report import wording
 
+_GAP = 2  # between columns
 STYLES = {
     Verdict.PASS: "green",
     Verdict.FAIL: "bold red",
@@ -42,9 +44,52 @@ class BufferedConsole(Console):
         return without_ci_commands("\n".join(line.rstrip() for line in self.file.getvalue().splitlines()))
 
 
+class _WordTable(Table):
+    """A table that wraps only between words. If even its longest words don't fit side by side, a row is a paragraph."""
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        sizes = [
+            [Measurement.get(console, options, cell) for cell in (column.header, *column.cells)]
+            for column in self.columns
+        ]
+        least = [max(size.minimum for size in column) for column in sizes]
+        widths = [max(size.maximum for size in column) for column in sizes]
+        room = options.max_width - _GAP * (len(widths) - 1)
+        if sum(least) > room:
+            yield from self._paragraphs(console)
+            return
+        while sum(widths) > room:
+            widths[max((n for n, width in enumerate(widths) if width > least[n]), key=widths.__getitem__)] -= 1
+        for column, width in zip(self.columns, widths, strict=True):
+            column.max_width = width
+        yield from super().__rich_console__(console, options)
+
+    def _paragraphs(self, console: Console) -> Iterator[Table]:
+        for cells in zip(*(column.cells for column in self.columns), strict=True):
+            texts = [cell if isinstance(cell, Text) else console.render_str(str(cell)) for cell in cells]
+            named = zip((column.header for column in self.columns), texts, strict=True)
+            lines = [Text()]
+            for part in (Text.assemble((f"{name} " if name else "", "dim"), text) for name, text in named if text):
+                if lines[-1] and len(lines[-1]) + len(part) + _GAP > console.width:
+                    lines.append(Text())
+                lines[-1].append_text(part).append(" " * _GAP)
+            for line in lines:
+                line.rstrip()
+            yield _list([("-", Text("\n").join(lines))])
+
+
+def _list(entries: Iterable[tuple[RenderableType, RenderableType]]) -> Table:
+    grid = Table.grid(padding=(0, 1))
+    grid.add_column()
+    grid.add_column(overflow="fold")
+    for entry in entries:
+        grid.add_row(*entry)
+    return grid
+
+
 def new_table(*columns: str, **options: Any) -> Table:
     """Return a borderless table, which has a header if any column has a name."""
-    grid = Table(box=None, pad_edge=False, header_style="dim", show_header=any(columns), **options)
+    grid = _WordTable(box=None, pad_edge=False, header_style="dim", show_header=any(columns), **options)
     for column in columns:
         grid.add_column(column, overflow="fold")
     return grid
@@ -54,15 +99,11 @@ def print_list(console: BufferedConsole, title: str, entries: Sequence[tuple[str
     """Print a title and its entries, each a bullet or a verdict and a text. Nothing is printed without entries."""
     if not entries:
         return
-    grid = Table.grid(padding=(0, 1))
-    grid.add_column()
-    grid.add_column(overflow="fold")
-    for bullet, text in entries:
-        is_verdict = isinstance(bullet, Verdict)
-        grid.add_row(
-            Text(wording.verdict_label(Verdict(bullet)), STYLES[Verdict(bullet)]) if is_verdict else bullet, text
-        )
-    console.print("", title, grid, sep="\n")
+    rows = [
+        (Text(wording.verdict_label(bullet), STYLES[bullet]) if isinstance(bullet, Verdict) else bullet, text)
+        for bullet, text in entries
+    ]
+    console.print("", title, _list(rows), sep="\n")
 
 
 def cut(text: str, length: int) -> str:

@@ -77,7 +77,7 @@ def render(
         section.write(console, count)
         return console.output.split("\n") if console.output else []
 
-    summary = _Summary(runs, brief=brief, advice=advice, all_command=all_command)
+    summary = _Summary(list(map(matrix.only_tested, runs)), brief=brief, advice=advice, all_command=all_command)
     sections = summary.sections()
     section_lines = [lines(section, section.shown) for section in sections]
 
@@ -302,7 +302,7 @@ class _Summary:
         if by_team := teams.describe(self.runs):
             console.print(_entry(by_team))
         if not self.several and first.diff_from_earlier is not None:
-            console.print(wording.describe_diff(first.diff_from_earlier))
+            console.print(*wording.diff_lines(first.diff_from_earlier), sep="\n")
         if debt := wording.describe_debt(self.runs):
             console.print(debt, style=STYLES[Verdict.WAIVED])
         if first.cluster.namespace:

@@ -22,6 +22,7 @@ from evenkeel.report.wording import one_line, verdict_label
 def render(run: Run, *, width: int = 100, color: bool = False, brief: bool = False) -> str:
     """Return every row, finding and measurement of a run. `brief` omits the controls and faults."""
     console = BufferedConsole(width, color=color)
+    run = matrix.only_tested(run)
     console.print(header(run))
     if run.coverage is not None:
         console.print(coverage.describe_coverage([run]))
@@ -44,7 +45,7 @@ def render(run: Run, *, width: int = 100, color: bool = False, brief: bool = Fal
     if policy := services.policy_advice(run.services, run.plan):
         console.print("", policy, sep="\n")
     if run.diff_from_earlier is not None:
-        console.print("", wording.describe_diff(run.diff_from_earlier), sep="\n")
+        console.print("", *wording.diff_lines(run.diff_from_earlier), sep="\n")
     _print_teams(console, run)
     if not brief:
         _print_controls(console, run)

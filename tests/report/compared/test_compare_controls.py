@@ -65,11 +65,10 @@ def test_a_control_of_one_run_only_is_neither_new_nor_gone() -> None:
 def test_findings_are_matched_by_object_and_field() -> None:
     cart = ("Deployment shop/cart", "spec.replicas")
     search = ("Deployment shop/search", "spec.replicas")
-    comparison = compare_controls([control("APP-01", "fail", cart)], [control("APP-01", "fail", search, search)])
+    comparison = compare_controls([control("APP-01", "fail", cart)], [control("APP-01", "fail", search)])
     assert [(f.kind, f.finding.object) for f in comparison.findings] == [
         ("new", search[0]),
-        ("new", search[0]),
-        ("gone", cart[0]),
+        ("fixed", cart[0]),
     ]
     again = compare_controls([control("APP-01", "fail", cart, search)], [control("APP-01", "fail", search, cart)])
     assert not again.findings
@@ -99,9 +98,9 @@ def test_two_audits_are_compared(directories: list[str]) -> None:
     result = CliRunner().invoke(app, ["compare", *directories])
     assert result.exit_code == 0, result.output
     lines = [" ".join(line.split()) for line in result.output.splitlines()]
-    assert "From monday to tuesday: controls 1 worse, 1 better; findings 1 new, 1 gone." in lines
-    assert lines[lines.index("Controls: worse") + 2] == "APP-02 pass fail Claim of APP-02"
-    assert lines[lines.index("Findings: gone") + 2] == (
+    assert "From monday to tuesday: tests 1 worse, 1 better; findings 1 new, 1 fixed." in lines
+    assert lines[lines.index("Tests: worse") + 2] == "APP-02 pass fail Claim of APP-02"
+    assert lines[lines.index("Findings: fixed") + 2] == (
         "APP-01 Deployment shop/cart spec.replicas spec.replicas is wrong"
     )
     assert "limit" not in result.output, "there were no faults"
@@ -118,7 +117,7 @@ def test_identical_results_are_reported_as_unchanged() -> None:
     same = [control("APP-01", "pass")]
     assert (
         comparison_text.describe_control_changes(compare_controls(same, same))
-        == "The controls that both runs have give the same results in monday and tuesday."
+        == "The tests that both runs have give the same results in monday and tuesday."
     )
 
 

@@ -11,7 +11,7 @@ import pytest
 
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row, Scenario
 from evenkeel.base.result.model import Cluster, Control, Run, State, Verdict
-from evenkeel.report import changes, html, markdown, runs
+from evenkeel.report import comparison, html, markdown, regressions, runs
 from evenkeel.report.terminal import text
 
 SHOP = Cluster(name="shop", provider="kubeconfig")
@@ -41,28 +41,28 @@ def cell(effect: str, seconds: float | None = None, *, possible: bool = False) -
     ],
 )
 def test_a_cell_with_a_greater_impact_is_worse(before: Cell, after: Cell, worse: bool) -> None:
-    [change] = changes.matrix_changes(run("a", before), run("b", after))
+    [change] = comparison.matrix_changes(run("a", before), run("b", after))
     assert (change.service, change.scenario, change.worse) == ("shop/web", Scenario.NODE, worse)
 
 
 def test_a_different_duration_alone_is_not_a_change() -> None:
-    assert not list(changes.matrix_changes(run("a", cell("out", 50)), run("b", cell("out", 57))))
+    assert not list(comparison.matrix_changes(run("a", cell("out", 50)), run("b", cell("out", 57))))
 
 
 def test_a_service_that_went_down_is_one_change() -> None:
-    [change] = changes.matrix_changes(run("a", cell("ok")), run("b", down="no pod is Ready"))
+    [change] = comparison.matrix_changes(run("a", cell("ok")), run("b", down="no pod is Ready"))
     assert (change.scenario, change.worse) == (None, True)
 
 
 def test_a_scenario_estimated_in_only_one_run_is_not_a_change() -> None:
-    assert not list(changes.matrix_changes(run("a"), run("b", cell("out", 50))))
+    assert not list(comparison.matrix_changes(run("a"), run("b", cell("out", 50))))
 
 
 def test_every_report_shows_the_changes_since_the_previous_run() -> None:
     now = run("b", cell("out", 50), verdict="pass")
-    now.diff_from_earlier = changes.diff_runs(run("a", cell("ok"), verdict="fail"), now)
+    now.diff_from_earlier = regressions.diff_with_causes(run("a", cell("ok"), verdict="fail"), now, None)
     for report in (html.render, markdown.render, text.render):
-        assert "Since 2026-01-31 09:30: 1 cell worse, 1 control better." in " ".join(unescape(report(now)).split())
+        assert "Since 2026-01-31 09:30: 1 test fixed, 1 cell worse." in " ".join(unescape(report(now)).split())
     assert "1 of 1 failed control fixed" in html.render(now)
 
 

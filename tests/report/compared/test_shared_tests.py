@@ -9,9 +9,9 @@ from evenkeel.base.result.model import TESTS_LAYER, Control, Experiment, RunDiff
 from evenkeel.base.result.plan import PlannedTest, PlanResult
 from evenkeel.base.result.plan import Tested as Result
 from evenkeel.cli.report import app
-from evenkeel.report import changes, runs, trends, wording
+from evenkeel.report import regressions, runs, trends, wording
 from evenkeel.report.comparison import compare
-from evenkeel.report.evidence import retests
+from evenkeel.report.evidence import rows
 from evenkeel.report.history import wording as history_wording
 from evenkeel.report.points import Kind, SubjectResult, TrackedSubject
 from tests.report.history.synthetic_runs import history, nightly_run, replica_control, write_runs
@@ -31,7 +31,8 @@ def rollout(day, verdict, service="shop/web"):
 
 def planned(day, verdict, service="shop/web"):
     run = rollout(day, verdict, service)
-    tested = Result(test=PlannedTest(service, Scenario.ROLLOUT), at=run.started, verdict=verdict, revision="")
+    test = PlannedTest(service, Scenario.ROLLOUT)
+    tested = Result(test=test, at=run.started, verdict=verdict, revision="", experiments=(0,))
     return replace(run, plan=PlanResult(tested=[tested]))
 
 
@@ -43,25 +44,26 @@ def report(*arguments):
 def test_a_run_is_compared_with_the_last_one_that_has_its_test(tmp_path, fault):
     nights = [fault(0, PASS), fault(1, PASS, "shop/db"), audit(2), fault(3, FAIL)]
     earlier = runs.find_previous_run(write_runs(tmp_path, nights) / nights[-1].id / runs.RUN_FILE, nights[-1])
-    diff = changes.diff_runs(earlier, nights[-1])
-    assert (diff.run, len(diff.worse_tests), diff.shared, diff.unshared) == (nights[0].id, 1, 1, 0)
+    diff = regressions.diff_with_causes(earlier, nights[-1], None)
+    assert (diff.run, [life.status for life in diff.tests], diff.shared) == (nights[0].id, ["new"], 1)
 
 
 def test_runs_without_a_common_test_are_not_called_unchanged():
-    diff = changes.diff_runs(audit(0), rollout(1, FAIL))
-    assert (diff.shared, diff.unshared) == (0, 2)
-    assert "worse" not in wording.describe_diff(diff)
+    diff = regressions.diff_with_causes(audit(0), rollout(1, FAIL), None)
+    assert diff.shared == 0
+    assert wording.describe_diff(diff).startswith("Not compared")
 
 
 def test_a_stored_comparison_that_does_not_count_its_tests_is_made_again(tmp_path):
     nights = [rollout(0, PASS), audit(1), rollout(2, FAIL)]
     nights[-1].diff_from_earlier = RunDiff(run=nights[1].id, started=nights[1].started)
-    assert "1 test worse" in report("show", write_runs(tmp_path, nights) / nights[-1].id).output
+    assert "1 new failure" in report("show", write_runs(tmp_path, nights) / nights[-1].id).output
 
 
-def test_a_users_test_that_passes_again_is_better():
+def test_a_users_test_that_passes_again_is_fixed():
     failed = nightly_run(0, controls=[Control(id="a.py::test", title="", layer=TESTS_LAYER, verdict=FAIL)])
-    assert changes.diff_runs(failed, replace(nightly_run(1), passed_tests=["a.py::test"])).better == ["a.py::test"]
+    diff = regressions.diff_with_causes(failed, replace(nightly_run(1), passed_tests=["a.py::test"]), None)
+    assert [(life.test, life.status) for life in diff.tests] == [("a.py::test", "fixed")]
 
 
 def test_an_audit_of_one_namespace_fixes_no_finding_of_another():
@@ -74,7 +76,7 @@ def test_an_audit_of_one_namespace_fixes_no_finding_of_another():
 def test_a_pass_on_another_service_fixes_nothing(tmp_path):
     nights = [rollout(0, FAIL), rollout(1, PASS, "shop/db")]
     assert {fault.verdicts for fault in compare(*nights).faults} == {(FAIL, None), (None, PASS)}
-    assert [failure.retest for failure in retests.failures(nights)] == [None]
+    assert [row.is_open for row in rows.of_runs(nights, nights[-1].started) if row.failures] == [True]
     assert history_wording.headline(history(tmp_path, nights)) == "The last night has no result for 1 earlier failure."
 
 

@@ -12,8 +12,7 @@ from typer.testing import CliRunner
 
 from evenkeel.base.result.model import RequestResult, Verdict
 from evenkeel.cli.report import app
-from evenkeel.report.evidence import bundle
-from evenkeel.report.evidence.retests import failures
+from evenkeel.report.evidence import bundle, rows
 from tests.report.history.synthetic_runs import nightly_run, replica_control, write_runs
 
 CART = "Deployment shop/cart"
@@ -117,14 +116,12 @@ def test_a_file_that_is_not_a_bundle_is_rejected(tmp_path: Path) -> None:
 
 
 def test_a_failure_is_linked_to_the_later_run_that_passed() -> None:
-    [failure] = failures(reversed(RUNS))
-    assert [failure.first, failure.last] == RUNS[:2]
-    assert failure.retest == RUNS[2]
+    assert [row.failures for row in rows.of_runs(RUNS, RUNS[2].started) if row.failures] == [[(RUNS[0], RUNS[2])]]
 
 
 def test_a_failure_without_a_passing_retest_stays_open() -> None:
-    [failure] = failures([RUNS[0], nightly_run(1, controls=[replica_control(Verdict.UNKNOWN)])])
-    assert not failure.retest
+    runs = [RUNS[0], nightly_run(1, controls=[replica_control(Verdict.UNKNOWN)])]
+    assert [row.is_open for row in rows.of_runs(runs, runs[1].started) if row.failures] == [True]
 
 
 def test_files_outside_the_run_directory_are_not_bundled(tmp_path: Path, key: Path) -> None:
@@ -142,7 +139,7 @@ def test_the_index_page_summarizes_the_runs(bundle_file: Path) -> None:
         assert archive.read(f"runs/{RUNS[2].id}/api.samples") == b"raw"
         page = archive.read("index.html").decode()
     assert "Parts of shop were broken on purpose 1 time." in page
-    assert "1 test failed; 1 of them passed when repeated later." in page
+    assert "1 test failed in this period; a fix was verified for 1." in page
     assert "<dt>Tested by</dt><dd>ann@laptop</dd>" in page
     assert "<script" not in page
 

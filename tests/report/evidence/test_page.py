@@ -34,12 +34,12 @@ def test_real_requests_count_only_if_every_experiment_sent_them() -> None:
 
 
 def test_a_row_shows_the_application_even_if_the_api_was_out_for_longer() -> None:
-    assert "0 s Deployment shop/cart 0 s 300 ms of 5 s allowed api-read" in text_of(experiment(API, HEALTH))
+    assert "out for at most 0 s no outage; api-read out for 300 ms of 5 s allowed" in text_of(experiment(API, HEALTH))
 
 
 def test_a_fault_without_a_probe_of_the_application_says_so() -> None:
     text = text_of(experiment(API))
-    assert "not probed" in text
+    assert "no service was probed" in text
     assert "No service was probed" in text
 
 

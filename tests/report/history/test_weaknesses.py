@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
+from itertools import pairwise
+
 import pytest
 from msgspec.structs import replace
 from typer.testing import CliRunner
 
-from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.model import Experiment, Profile, Verdict
+from evenkeel.base.result.matrix import Cell, Effect, Row, Scenario
+from evenkeel.base.result.model import Check, Experiment, Matrix, Profile, Verdict
 from evenkeel.base.result.plan import Omission, PlannedTest, PlanResult, Untested, Weakness, WeaknessKind
 from evenkeel.base.result.plan import Tested as Result
 from evenkeel.cli.report import app
-from evenkeel.report import merge, runs
-from evenkeel.report.evidence.retests import failures
+from evenkeel.report import merge, regressions, runs
+from evenkeel.report.evidence import rows
 from evenkeel.report.history import wording
 from evenkeel.report.points import Kind
 from evenkeel.report.trends import Status
+from evenkeel.report.wording import diff_lines
 from tests.report.history.synthetic_runs import history, nightly_run, replica_control, write_runs
 
 PASS, FAIL, UNKNOWN = Verdict.PASS, Verdict.FAIL, Verdict.UNKNOWN
@@ -40,7 +43,8 @@ def proved(day, verdict, service="shop/web", *, is_confirmed=True):
         test_file="tests/test_web_cut_at_shutdown.py",
         test="def test_web_cut_at_shutdown(): ...",
     )
-    tested = Result(test=PlannedTest(service, Scenario.ROLLOUT), at=run.started, verdict=verdict, revision="")
+    test = PlannedTest(service, Scenario.ROLLOUT)
+    tested = Result(test=test, at=run.started, verdict=verdict, revision="", experiments=(0,))
     found = {"weaknesses" if is_confirmed else "unconfirmed": [weakness] * (verdict is FAIL)}
     return replace(run, experiments=[rollout(verdict, service)], plan=PlanResult(tested=[tested], **found))
 
@@ -59,21 +63,22 @@ def status(tmp_path, nights):
     return trend.status
 
 
+def failures(nights):
+    return [(row.name, *each) for row in rows.of_runs(nights, nights[-1].started) for each in row.failures]
+
+
 def test_five_nights_of_one_weakness(tmp_path):
     nights = [proved(0, FAIL), proved(1, PASS), proved(2, FAIL), audit(3, PASS), proved(4, PASS)]
     mornings = [status(tmp_path / str(count), nights[:count]) for count in range(1, 6)]
     assert mornings == [Status.STILL_FAILING, Status.FIXED, Status.RETURNED, Status.ABSENT, Status.FIXED]
-    assert [(failure.subject.name, failure.first, failure.retest) for failure in failures(nights)] == [
-        ("cut-at-shutdown", nights[0], nights[1]),
-        ("cut-at-shutdown", nights[2], nights[4]),
-    ]
+    assert failures(nights) == [("shop/web rollout", nights[0], nights[1]), ("shop/web rollout", nights[2], nights[4])]
 
 
 @pytest.mark.parametrize("day", [0.01, 1])
 def test_its_generated_test_closes_a_weakness(tmp_path, day):
     nights = [proved(0, FAIL), generated_test_passed(day)]
     assert status(tmp_path, nights) is Status.FIXED
-    assert [failure.retest for failure in failures(nights)] == [nights[1]]
+    assert failures(nights) == [("shop/web rollout", *nights)]
     assert wording.gate_failures(history(tmp_path), "any") == []
 
 
@@ -101,7 +106,37 @@ def test_its_generated_test_closes_a_weakness(tmp_path, day):
 def test_nothing_else_closes_it(tmp_path, later):
     nights = [proved(0, FAIL), later]
     assert status(tmp_path, nights) in (Status.ABSENT, Status.UNKNOWN)
-    assert not any(failure.retest for failure in failures(nights) if failure.subject.kind is Kind.FINDING)
+    assert not any(fixed for _, _, fixed in failures(nights))
+
+
+def test_closing_a_weakness_hides_no_other_failure_of_its_fault(tmp_path):
+    found = proved(0, FAIL)
+    found.experiments[0].checks = [Check(name="acknowledged-writes", verdict=FAIL)]
+    gate = wording.gate_failures(history(tmp_path, [found, generated_test_passed(0.01)]), "any")
+    assert [trend.subject.name for trend in gate] == ["shop/web rollout"]
+
+
+def test_each_morning_names_what_has_become_of_a_planned_test(tmp_path):
+    left_out = replace(nightly_run(3), plan=proved(3, PASS, "shop/db").plan)
+    nights = [proved(0, FAIL), proved(1, PASS), proved(2, FAIL), left_out, proved(4, FAIL), proved(5, PASS)]
+    for night in nights:
+        night.controls = [replica_control(PASS)]
+    write_runs(tmp_path, nights)
+    since = nights[2].started[:10]
+    mornings = [
+        diff_lines(regressions.diff_with_causes(before, night, tmp_path / night.id / runs.RUN_FILE))[1]
+        for before, night in pairwise(nights)
+    ]
+    titles = ["Fixed", "Returned", f"Not run, and failing since {since}", f"Failing since {since}", "Fixed"]
+    assert mornings == [f"{title}: shop/web rollout." for title in titles]
+
+
+def test_a_run_of_faults_leaves_the_estimates_of_an_audit_as_they_are(tmp_path):
+    row = Row(name="shop/web", cells=[Cell(scenario=Scenario.NODE, effect=Effect.STUCK, allowed_s=5)])
+    audited = replace(audit(0, PASS), matrix=Matrix(rows=[row], evaluated=True))
+    faults = replace(proved(0.01, PASS), matrix=Matrix(rows=[row], evaluated=False))
+    gate = wording.gate_failures(history(tmp_path, [audited, faults]), "any")
+    assert [str(trend.subject) for trend in gate] == ["shop/web node"]
 
 
 @pytest.mark.parametrize(("faults_on_day", "code"), [(1.01, 1), (2, 0)])

@@ -8,6 +8,7 @@ from math import inf
 from msgspec.structs import replace
 
 from evenkeel.base.result.baseline_line import OUTAGE_JITTER_S
+from evenkeel.base.result.impact import Impact
 from evenkeel.base.result.matrix import Cell, Scenario
 from evenkeel.base.result.plan import Invariant, PlannedTest, Weakness, WeaknessKind
 from evenkeel.chaos.checks.outage_limit import Comparison, compare
@@ -42,9 +43,7 @@ def exceeded(
         limit_s = outcome.cell.allowed_s or 0.0
         assert outcome.measurement is not None
         impact, condition = outcome.measurement.impact, outcome.cell.scenario.traits.condition
-        evidence = (
-            f"{impact.share:.0%} of its requests fail for {_length(impact.seconds, impact.cut_short)} if {condition}"
-        )
+        evidence = f"{_longest(outcome, impact, limit_s)} if {condition}"
         evidence += f"; the limit is {limit_s:g} s"
         is_predicted = outcome.measurement.estimate.exceeds_limit
         seconds = None if impact.cut_short else impact.seconds
@@ -66,6 +65,16 @@ def exceeded(
                 is_predicted=is_predicted and blamed == name,
                 limit_s=limit_s,
             )
+
+
+def _longest(outcome: CellOutcome, impact: Impact, limit_s: float) -> str:
+    """Describe the outage that is over the limit. The cell shows the most severe one, which may be shorter."""
+    own = (request for request in outcome.result.targets if request.service == outcome.test.service)
+    longest = max(own, key=lambda request: request.affected_s, default=None)
+    if longest is None or impact.seconds > limit_s or longest.affected_s <= impact.seconds:
+        return f"{impact.share:.0%} of its requests fail for {_length(impact.seconds, impact.cut_short)}"
+    share = f"{longest.partial_share:.0%} of the" if longest.partial_outage_s > longest.longest_outage_s else "the"
+    return f"{share} requests {longest.name} fail for {_length(longest.affected_s, longest.cut_short)}"
 
 
 def _of_journeys(
