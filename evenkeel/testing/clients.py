@@ -335,7 +335,8 @@ class Journey(FunctionClient):
     """A client whose calls may return checks of the work that was accepted. `Chaos.journey` yields it.
 
     Every access to `lost` evaluates all checks again. The figure therefore also shows the damage of a fault that came
-    after the client's block.
+    after the client's block. If the journey has fixtures, read it within the block, because they are cleaned up at its
+    end.
     """
 
     def __init__(self, journey: journeys.Journey, redelivery_s: float) -> None:
@@ -436,9 +437,17 @@ def running[AnyClient: Client](
         try:
             client._final = client._history(wait=False)  # unchanged if it was set above
         finally:
-            client._source.stop()
+            _stop(client)
     if client._final.problem:  # a test may rely on the load without reading a figure
         pytest.fail(f"client {client.name} did not work throughout its block: {client._final.problem}")
+
+
+def _stop(client: Client) -> None:
+    __tracebackhide__ = True
+    try:
+        client._source.stop()
+    except journeys.JourneyError as error:
+        raise pytest.fail.Exception(str(error), pytrace=False) from None
 
 
 def _unfinished_disruption() -> str:

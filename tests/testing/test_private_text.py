@@ -23,7 +23,7 @@ from evenkeel.base.result.plan import Stage, Weakness
 from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.data.store import call_within
 from evenkeel.chaos.clients.data.system import DataError, RefusedWriteError
-from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, require_address
+from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
@@ -163,7 +163,7 @@ def test_a_journey_that_fails_from_the_start_is_refused_with_the_type_of_its_exc
 ) -> None:
     monkeypatch.setattr(logging.root, "handlers", [logging.StreamHandler()])  # as in a command
     with pytest.raises(JourneyError, match=rf"\({kind}\)") as refusal:
-        require_address(f"journeys.py::{name}")
+        Journey(f"journeys.py::{name}").require_address()
     assert SECRET not in f"{refusal.value} {capfd.readouterr()}"
     assert "login=" in private_text()
 

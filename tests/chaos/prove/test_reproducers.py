@@ -98,8 +98,9 @@ def test_the_command_disrupts_no_other_cluster_or_namespace_than_the_run() -> No
 def test_a_stuck_worker_is_judged_by_the_work_that_is_submitted_after_the_fault() -> None:
     [*_, test] = ast.parse(source(WeaknessKind.NO_RECOVERY, Stage.GONE, requests=journey(), is_stalled=True)).body
     assert isinstance(test, ast.FunctionDef)
-    during, after, check = (ast.unparse(statement) for statement in test.body)
-    assert ("lost" in during, "chaos.fault" in after, check) == (False, False, "assert later.lost == 0")
+    during, after = (ast.unparse(statement) for statement in test.body)
+    assert ("lost" in during, "chaos.fault" in after) == (False, False)
+    assert after.endswith("\n    assert later.lost == 0"), "within the block, and so before the journey's clean-up"
 
 
 @pytest.mark.parametrize("is_faint", [True, False])

@@ -2,5 +2,5 @@
 
 Read `schedule.py` first: it calls a function at a steady rate, and records the calls as a `CallHistory`. `caller.py`
 makes each call in another thread, so that a call that hangs can be abandoned. `journeys.py` builds the user's journeys
-on these two, and `settling.py` evaluates the checks that a journey returns.
+on these two, `fixtures.py` sets them up and cleans up, and `settling.py` evaluates the checks that a journey returns.
 """

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 import tempfile
@@ -13,10 +14,10 @@ from evenkeel.base.confidentiality import free_text
 from evenkeel.base.timing import clock
 from evenkeel.chaos.clients.functions import repeating_plugin
 from evenkeel.chaos.clients.functions.caller import Caller
-from evenkeel.chaos.clients.functions.repeating_plugin import Reply
+from evenkeel.chaos.clients.functions.fixtures import CLEAN_UP_TIMEOUT_S, SET_UP_TIMEOUT_S
+from evenkeel.chaos.clients.functions.repeating_plugin import CLEAN_UP_FAILS, CLEANED_UP, Reply
 from evenkeel.chaos.safety.process import terminate_group
 
-SET_UP_TIMEOUT_S = 300.0
 ENDED = "its pytest process has ended"
 
 
@@ -27,10 +28,10 @@ class PytestProcess:
         self._timeout_s = timeout_s
         self._lock = threading.Lock()
         self._failure = ""
-        self._stopped = False
+        self._stopped = self._is_set_up = False
         self._errors = tempfile.TemporaryFile()  # noqa: SIM115 - `stop` closes it
         self._process = subprocess.Popen(
-            [sys.executable, "-P", "-m", repeating_plugin.__name__, node_id, str(timeout_s)],
+            [sys.executable, "-P", "-m", repeating_plugin.__name__, node_id, str(timeout_s), str(CLEAN_UP_TIMEOUT_S)],
             bufsize=0,  # closing a buffered pipe would wait for a call that reads from it
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -52,7 +53,8 @@ class PytestProcess:
         else:
             self._errors.seek(0)
             reply = Reply(ENDED, text=repeating_plugin.useful_line(self._errors.read().decode(errors="replace")))
-        return ": ".join(filter(None, (reply.problem, reply.kind, free_text.quote(reply.text, "Set-up of a journey"))))
+        self._is_set_up = reply == Reply()
+        return _shown(reply, "Set-up of a journey")
 
     def run_test(self) -> str:
         """Run the test once. Return why it has no result, or an empty string. Raise `ReportedError` if it fails."""
@@ -78,23 +80,38 @@ class PytestProcess:
             self._failure = ENDED
         return self._failure
 
-    def stop(self) -> None:
-        """Let pytest tear the fixtures down, and end every process that it started. A second call does nothing."""
+    def stop(self) -> str:
+        """Let pytest tear the fixtures down, and end every process that it started. A second call does nothing.
+
+        Return why the clean-up has failed, or an empty string.
+        """
         if self._stopped:
-            return
-        self.failure()  # remembers an earlier end
+            return ""
+        has_ended_early = bool(self.failure())
         self._stopped = True
         try:
             self._requests.close()
             with suppress(subprocess.TimeoutExpired):
-                self._process.wait(repeating_plugin.TEARDOWN_S)
+                self._process.wait(CLEAN_UP_TIMEOUT_S)
         finally:
             terminate_group(self._process.pid, timeout_s=1.0)
             self._process.wait()
+            os.set_blocking(self._replies.fileno(), False)
+            unread = (self._replies.read() or b"").splitlines()
             self._replies.close()
             self._errors.close()
+        last = Reply(*json.loads(unread[-1])) if unread else Reply()
+        if last.problem == CLEAN_UP_FAILS:
+            return _shown(last, "Clean-up of a journey")
+        if last.problem == CLEANED_UP or has_ended_early or not self._is_set_up:
+            return ""
+        return f"its clean-up has not ended within {CLEAN_UP_TIMEOUT_S:g} s"
 
     def _reply(self) -> Reply:
         if not (line := self._replies.readline()):
             raise EOFError
         return Reply(*json.loads(line))
+
+
+def _shown(reply: Reply, source: str) -> str:
+    return ": ".join(filter(None, (reply.problem, reply.kind, free_text.quote(reply.text, source))))

@@ -1,7 +1,7 @@
 """The child process of `PytestProcess`: pytest with a plugin that sets up one test once and reruns it on request.
 
 Each line of standard input requests one run. Each line of standard output is a `Reply` in JSON. The first line is the
-result of the set-up, and each further line is the result of one run.
+result of the set-up, each further line is the result of one run, and the last is that of the clean-up.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ import threading
 import time
 import unittest
 from collections.abc import Callable, Generator
+from contextlib import suppress
 from pathlib import Path
 from queue import SimpleQueue
 from typing import NamedTuple
@@ -23,7 +24,8 @@ import pytest
 
 from evenkeel.base.confidentiality import free_text
 
-TEARDOWN_S = 10.0
+CLEANED_UP = "it is cleaned up"
+CLEAN_UP_FAILS = "its clean-up fails"
 # A project's `addopts` must not move the test to other processes, deselect it, or let it inject faults of its own.
 _OVERRIDDEN = {
     "numprocesses": 0,
@@ -36,7 +38,7 @@ _OVERRIDDEN = {
 
 
 class Reply(NamedTuple):
-    """The result of the set-up or of a run. All fields are empty for a success."""
+    """The result of the set-up or of a run. All fields are empty for their success."""
 
     problem: str = ""  # in Evenkeel's words
     kind: str = ""  # of the exception, if there is one
@@ -56,8 +58,9 @@ def useful_line(output: str) -> str:
 class Repeater:
     """The pytest plugin. It reserves standard input and output for the parent, and gives the test /dev/null."""
 
-    def __init__(self, timeout_s: float) -> None:
+    def __init__(self, timeout_s: float, clean_up_s: float) -> None:
         self._timeout_s = timeout_s
+        self._clean_up_s = clean_up_s
         self._requests: SimpleQueue[bool] = SimpleQueue()
         self._input, self._output = os.dup(0), os.dup(1)
         for descriptor in (0, 1):
@@ -67,16 +70,17 @@ class Repeater:
     def _listen(self) -> None:
         """Queue the parent's requests until standard input is closed, which means that the parent is done or dead.
 
-        pytest then has `TEARDOWN_S` seconds to finish before the whole process group is killed, even if a test hangs.
+        pytest then has `clean_up_s` seconds to finish before the whole process group is killed, even if a test hangs.
         """
         while os.read(self._input, 1):
             self._requests.put(True)
         self._requests.put(False)
-        time.sleep(TEARDOWN_S)
+        time.sleep(self._clean_up_s)
         os.killpg(os.getpid(), signal.SIGKILL)
 
     def _reply(self, reply: Reply) -> None:
-        os.write(self._output, f"{json.dumps(reply)}\n".encode())
+        with suppress(BrokenPipeError):  # the parent is dead, and the clean-up must still run
+            os.write(self._output, f"{json.dumps(reply)}\n".encode())
 
     @pytest.hookimpl(wrapper=True)
     def pytest_cmdline_main(self, config: pytest.Config) -> Generator[None, object, object]:
@@ -110,6 +114,8 @@ class Repeater:
                 self._reply(Reply(f"its set-up fails: no fixture {error.argname}"))
             else:
                 self._reply(Reply.of(error, "its set-up fails"))
+        elif call.when == "teardown":
+            self._reply(Reply.of(call.excinfo.value, CLEAN_UP_FAILS) if call.excinfo else Reply(CLEANED_UP))
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_call(self, item: pytest.Item) -> Generator[None, object, object]:
@@ -149,10 +155,10 @@ def _raises_its_failures(item: pytest.Item) -> bool:
     return not (isinstance(item.instance, unittest.TestCase) or "subtests" in item.fixturenames)
 
 
-def main(node_id: str, timeout_s: str) -> None:
+def main(node_id: str, timeout_s: str, clean_up_s: str) -> None:
     """Serve requests until the input ends. The process must lead its group."""
     sys.path.append(str(Path.cwd()))  # for projects that rely on `python -m pytest`
-    pytest.main([node_id, "--capture=no", "--color=no"], plugins=[Repeater(float(timeout_s))])
+    pytest.main([node_id, "--capture=no", "--color=no"], plugins=[Repeater(float(timeout_s), float(clean_up_s))])
     sys.stderr.flush()
     os.killpg(os.getpid(), signal.SIGKILL)  # no thread or process of the test may stay
 

@@ -208,8 +208,8 @@ def _with_client(application: Application, occurrence: Occurrence, settings: Set
     if occurrence.is_stalled:
         # The journey's calls succeeded, but its work was no longer done. So a second run of it checks only new work.
         enough = f"eventually(lambda: later.succeeded >= {LATER_CALLS}, within_s={LATER_TIMEOUT_S:.0f})"
-        later = _block(f"{client} as later", [f"{enough}  # to reach every replica"])
-        return [*_block(f"{client} as {CLIENT}", lines), *later, "assert later.lost == 0"]
+        later = _block(f"{client} as later", [f"{enough}  # to reach every replica", "assert later.lost == 0"])
+        return [*_block(f"{client} as {CLIENT}", lines), *later]
     return _block(f"{client} as {CLIENT}", lines)
 
 

@@ -22,7 +22,7 @@ from evenkeel.chaos.clients.addresses.process import forwarder
 from evenkeel.chaos.clients.backoff import Backoff
 from evenkeel.chaos.clients.client import running
 from evenkeel.chaos.clients.functions.burst import Burst
-from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement, require_address
+from evenkeel.chaos.clients.functions.journeys import Journey, JourneyError, Settlement
 from evenkeel.chaos.clients.probes import (
     default_requests,
     network_policy,
@@ -191,11 +191,14 @@ class PlanTraffic:
         self._stack.callback(self._follower.stop)
         self._follower.start()
         relay.connect_policy(self._settings)
+        for journey in self._journeys:
+            self._stack.callback(journey.stop)
+            journey.set_up()
         if on_kind.applies(self._settings.cluster, self._settings.environment):
             self._require_addresses()
         self._services_by_port = self._entry_ports() if self._journeys else {}
         for journey in self._journeys:
-            self._stack.enter_context(running(journey))
+            journey.start()
         progress.report("starting the clients")
         warm_at = clock.now() + WARM_UP_S
         choice = service_requests.requests_for(self.context, self._profile)
@@ -228,8 +231,8 @@ class PlanTraffic:
 
         Each is tried alone. A client that calls a real system instead would pass every fault on kind.
         """
-        for reference in self._profile.journeys:
-            require_address(reference)
+        for journey in self._journeys:
+            journey.require_address()
         users = locustfile.configured(self._settings, self._profile)
         if users is not None:
             started = clock.now()
@@ -283,6 +286,7 @@ class PlanTraffic:
         return startup.network_advice(context, candidates[0]) if candidates else ""
 
     def close(self) -> None:
+        """Stop all clients. Raises `JourneyError` if the clean-up of a journey fails."""
         self._stack.close()
 
     def keep_sending(self, avoided: Collection[str] = ()) -> None:

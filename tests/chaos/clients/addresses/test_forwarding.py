@@ -230,9 +230,19 @@ def test_a_check_that_has_no_path_shows_no_lost_work(echo: Address) -> None:
 def test_a_journey_that_uses_no_address_is_refused(echo: Address, tmp_path: Path) -> None:
     file = tmp_path / "journeys.py"
     file.write_text(f"import socket\ndef here(): socket.create_connection({echo}).close()\ndef elsewhere(): pass\n")
-    journeys.require_address(f"{file}::here")
+    journeys.Journey(f"{file}::here").require_address()
     with pytest.raises(journeys.JourneyError):
-        journeys.require_address(f"{file}::elsewhere")
+        journeys.Journey(f"{file}::elsewhere").require_address()
+
+
+def test_an_address_that_only_a_fixture_uses_does_not_vouch_for_its_journey(echo: Address, tmp_path: Path) -> None:
+    file = tmp_path / "journeys.py"
+    connect_once = f"with socket.create_connection({echo}) as s: s.send(b'a'), s.recv(1)"
+    file.write_text(f"import socket, pytest\n@pytest.fixture\ndef login():\n  {connect_once}\ndef buy(login): pass\n")
+    journey = journeys.Journey(f"{file}::buy")
+    with pytest.raises(journeys.JourneyError, match="sent nothing"):
+        journey.require_address()
+    journey.stop()
 
 
 def test_the_port_closes_when_its_run_is_killed() -> None:

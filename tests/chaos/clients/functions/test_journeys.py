@@ -222,7 +222,7 @@ def test_a_function_is_imported_with_its_neighbours_only_at_the_start() -> None:
         ("test_shop.py", "name a function or a test"),
         ("absent.py::buy", "no such file"),
         ("bad.py::buy", "No module named 'absent'"),
-        ("needy.py::buy", "it needs arguments"),
+        ("needy.py::buy", "there is no fixture shop"),
         ("bad.py::test_buy", "No module named 'absent'"),
         ("bad/test_a.py::test_a", "KeyError: 'URL'"),
         ("test_shop.py::test_absent", "not found: .*test_absent"),
