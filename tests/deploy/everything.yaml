@@ -4,11 +4,13 @@ baseline: "version: 1"
 policy:
   extends: managed
   baseline: evenkeel-baseline.yaml
+  night: {namespaces: [shop, billing], tests: [tests]}
+  journeys: [tests/journeys.py::checkout]
   waivers:
     - {control: APP-12, selector: {kind: Deployment}, justification: being replaced, owner: shop team, expires: "2099-03-31"}
 audit: {evidence: true, suites: our-controls, arguments: [--strict]}
 fleet: {secret: clusters, machines: 4}
-chaos: {enabled: true, app: shop/cart, appUrl: "http://cart.shop/healthz", appExpect: '"status":"up"'}
+chaos: {enabled: true, tests: our-tests, arguments: [--strict]}
 reports:
   volume: {accessMode: ReadWriteMany, storageClass: shared}
   store: {url: "s3://reports/nights", endpoint: "https://store.example", region: eu-1, secret: store}

@@ -16,6 +16,7 @@ import yaml
 from deploy.helm import table
 from evenkeel.chaos.context.application import parse
 from evenkeel.chaos.experiment import role as disruptor
+from evenkeel.chaos.load.runner import OBSERVE_PERMISSIONS
 from evenkeel.kube.snapshot import role as auditor
 from tests.deploy import helm
 
@@ -49,6 +50,11 @@ def role_rules(documents: Documents) -> dict[tuple[str, str, str], Any]:
     }
 
 
+def namespace_role(namespace: str) -> str:
+    faults = [fault for fault in disruptor.api_only_faults() if fault.requirements.namespaced]
+    return disruptor.namespace_manifests(faults, namespace)
+
+
 @pytest.mark.parametrize("options", VALUE_OPTIONS.values(), ids=VALUE_OPTIONS)
 def test_helm_lint_passes(options: tuple[str, ...], program: Path) -> None:
     result = helm.run(program, "lint --strict", *options)
@@ -59,9 +65,31 @@ def test_chart_grants_exactly_the_permissions_that_the_code_needs(program: Path)
     faults = disruptor.api_only_faults()
     texts = (auditor.render(), disruptor.manifests(faults, parse("shop/web")))
     required = role_rules([document for text in texts for document in yaml.safe_load_all(text)])
+    del required["Role", disruptor.NAME, "shop"]
+    relay = {"apiGroups": [""], "resources": ["pods/exec"], "verbs": ["create", "get"]}
+    required["Role", "evenkeel-night", "evenkeel"] = [relay]
+    for namespace in ("shop", "billing"):
+        (planned,) = role_rules(list(yaml.safe_load_all(namespace_role(namespace)))).values()
+        required["Role", "evenkeel-night", namespace] = [relay, *planned]
     assert role_rules(render(program, *VALUE_OPTIONS["everything"])) == required
     read_only = {key: rules for key, rules in required.items() if key[1] == auditor.NAME}
     assert role_rules(render(program)) == read_only
+
+
+def test_the_shipped_role_for_a_namespace_is_current() -> None:
+    file = "deploy/rbac/disruptor-namespace.yaml"
+    text = namespace_role("reference")
+    assert (ROOT / file).read_text() == text, f"run: evenkeel cluster role --fault api -n reference > {file}"
+
+
+def test_the_night_may_read_what_the_load_test_of_an_autoscaler_reads(program: Path) -> None:
+    roles = role_rules(render(program, *VALUE_OPTIONS["everything"]))
+    rules = [rule for name in (auditor.NAME, disruptor.NAME) for rule in roles["ClusterRole", name, ""]]
+    for needed in OBSERVE_PERMISSIONS:
+        assert any(
+            needed.group in rule["apiGroups"] and needed.resource in rule["resources"] and needed.verb in rule["verbs"]
+            for rule in rules
+        ), needed
 
 
 def test_every_binding_subject_is_a_service_account_of_the_chart(program: Path) -> None:
@@ -82,9 +110,26 @@ def test_the_chart_passes_its_own_audit(options: tuple[str, ...], program: Path,
     assert result.returncode == (0 if has_service else 5), result.stdout + result.stderr  # by default it is one CronJob
 
 
-def test_faults_without_an_application_are_refused(program: Path) -> None:
+def test_a_night_without_namespaces_is_refused(program: Path) -> None:
     result = helm.run(program, "template evenkeel", "--set=chaos.enabled=true")
-    assert "name the application that may be broken" in result.stderr
+    assert "policy.night.namespaces: name the namespaces" in result.stderr
+
+
+def test_consent_to_disrupt_one_application_never_becomes_a_night(program: Path) -> None:
+    result = helm.run(program, "template evenkeel", *VALUE_OPTIONS["everything"], "--set=chaos.app=shop/cart")
+    assert (result.returncode, "app" in result.stderr) == (1, True)
+
+
+def test_the_night_finds_the_teams_files_where_its_policy_names_them(program: Path) -> None:
+    documents = render(program, *VALUE_OPTIONS["everything"])
+    (job,) = (document for document in documents if document["metadata"]["name"] == "evenkeel-chaos")
+    pod = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+    (container,) = pod["containers"]
+    mounts = {mount["name"]: mount["mountPath"] for mount in container["volumeMounts"]}
+    places = {volume["configMap"]["name"]: mounts[volume["name"]] for volume in pod["volumes"] if "configMap" in volume}
+    assert container["args"][:3] == ["run", "--context=in-cluster", "--allow-disruption"]
+    assert f"--policy={places['evenkeel']}/evenkeel.yaml" in container["args"]
+    assert places["our-tests"] == f"{places['evenkeel']}/tests"
 
 
 def audit_pod(program: Path, *options: str) -> dict[str, Any]:

@@ -30,16 +30,13 @@ fleet:
 chaos:
   enabled: false
   schedule: "17 3 * * 1-4"
-  faults: [pod-kill]
-  app: ""
-  appUrl: ""
-  appExpect: ""
+  tests: ""
   arguments: []
   dismiss: []
-  deadlineSeconds: 3600
+  deadlineSeconds: 7200
   resources:
-    requests: {cpu: 250m, memory: 512Mi}
-    limits: {memory: 512Mi}
+    requests: {cpu: "1", memory: 1Gi}
+    limits: {memory: 1Gi}
 
 reports:
   volume:

@@ -20,8 +20,8 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 {{- end }}
 
-{{- /* Renders a generated RBAC file. Arguments: `file`, the `role` that it defines, and optionally the `app` namespace.
-       Only names and namespaces are changed: the rules come from the file. */ -}}
+{{- /* Renders a generated RBAC file. Arguments: `file`, and the `role` that it defines. Only names are changed, and
+       what it grants in the sample namespace `reference` is left out. */ -}}
 {{- define "evenkeel.rbac" -}}
 {{- $root := .root }}
 {{- $own := printf "%s-%s" (include "evenkeel.name" $root) .role }}
@@ -31,11 +31,12 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- $kind := get $made "kind" }}
 {{- if and (has $kind (list "ClusterRole" "Role" "ClusterRoleBinding" "RoleBinding")) (or $.evidence (not (hasSuffix "-evidence" $made.metadata.name))) }}
 {{- $metadata := $made.metadata }}
-{{- if eq (get $metadata "namespace" | default "") "reference" }}{{ $_ := set $metadata "namespace" $.app }}{{ end }}
+{{- if ne (get $metadata "namespace") "reference" }}
 {{- $_ := set $metadata "labels" (include "evenkeel.labels" $root | fromYaml) }}
 {{- range get $made "subjects" | default list }}{{ $_ := set . "namespace" $root.Release.Namespace }}{{ end }}
 ---
 {{ toYaml $made }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -1,7 +1,9 @@
 {{- if .Values.chaos.enabled }}
 {{- $name := include "evenkeel.name" . }}
-{{- $app := .Values.chaos.app }}
-{{- $where := list "--cluster=kubeconfig" (printf "--context=%s" .Values.clusterName) }}
+{{- $namespaces := dig "night" "namespaces" list .Values.policy | uniq }}
+{{- if not $namespaces }}
+{{- fail "policy.night.namespaces: name the namespaces whose services may be disrupted" }}
+{{- end }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
@@ -28,8 +30,12 @@ spec:
             cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
         spec:
           {{- include "evenkeel.pod" . | nindent 10 }}
+            {{- with .Values.chaos.tests }}
+            - name: tests
+              configMap: {name: {{ . | quote }}}
+            {{- end }}
           hostname: chaos # stable, because only the same hostname rolls back the changes of a killed run
-          terminationGracePeriodSeconds: 120 # time for the rollback
+          terminationGracePeriodSeconds: 300 # time for the rollback, and for the clean-up of journeys
           serviceAccountName: {{ $name }}-disruptor
           initContainers:
             - name: heal
@@ -44,28 +50,19 @@ spec:
           containers:
             - name: chaos
               args:
-                - prove
-                {{- range .Values.chaos.faults }}
-                - {{ printf "--fault=%s" . | quote }}
-                {{- end }}
-                {{- range $where }}
-                - {{ . | quote }}
-                {{- end }}
+                - run
+                - {{ printf "--context=%s" .Values.clusterName | quote }}
                 - --allow-disruption
                 - --profile={{ .Values.profile }}
                 - --policy=/etc/evenkeel/evenkeel.yaml
-                - --app={{ required "chaos.app: name the application that may be broken, NAMESPACE/DEPLOYMENT" $app }}
-                {{- with .Values.chaos.appUrl }}
-                - --app-url={{ . }}
-                {{- end }}
-                {{- with .Values.chaos.appExpect }}
-                - {{ printf "--app-expect=%s" . | quote }}
-                {{- end }}
                 {{- range .Values.chaos.arguments }}
                 - {{ . | quote }}
                 {{- end }}
               resources: {{ toYaml .Values.chaos.resources | nindent 16 }}
               {{- include "evenkeel.container" (dict "root" . "store" false) | nindent 14 }}
+                {{- if .Values.chaos.tests }}
+                - {name: tests, mountPath: /etc/evenkeel/tests, readOnly: true}
+                {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -83,9 +80,38 @@ metadata:
     app.kubernetes.io/managed-by: evenkeel
     pod-security.kubernetes.io/enforce: restricted
 {{- end }}
-{{ include "evenkeel.rbac" (dict "root" . "file" "files/disruptor.yaml" "role" "disruptor" "evidence" true "app" (splitList "/" $app | first)) }}
+{{ include "evenkeel.rbac" (dict "root" . "file" "files/disruptor.yaml" "role" "disruptor" "evidence" true) }}
+{{- $planned := list }}
+{{- range splitList "\n---\n" (.Files.Get "files/disruptor-namespace.yaml") }}
+{{- $planned = concat $planned (get (fromYaml .) "rules" | default list) }}
+{{- end }}
+{{- range append $namespaces "evenkeel" | uniq }}
 ---
-# The audits before and after each fault need the same read access as the nightly audit.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}-night
+  namespace: {{ . | quote }}
+  labels: {{ include "evenkeel.labels" $ | nindent 4 }}
+rules:
+  # The relay to Services, for journeys, tests and Locust. With a mesh, it runs in the application's namespace.
+  - {apiGroups: [""], resources: [pods/exec], verbs: [create, get]}
+  {{- if has . $namespaces }}
+  {{- toYaml $planned | nindent 2 }}
+  {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}-night
+  namespace: {{ . | quote }}
+  labels: {{ include "evenkeel.labels" $ | nindent 4 }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}-night}
+subjects:
+  - {kind: ServiceAccount, name: {{ $name }}-disruptor, namespace: {{ $.Release.Namespace }}}
+{{- end }}
+---
+# The controls and the load test need the same read access as the audit.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:

@@ -1,5 +1,4 @@
 {{- if .Values.networkPolicy.enabled }}
-{{- $app := urlParse .Values.chaos.appUrl }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
