@@ -1,15 +1,18 @@
-# Shows what a merge request makes worse, keeps the report as an artifact, and audits your cluster on a schedule.
+# Shows what a merge request makes worse, keeps the report as an artifact, and runs the night on a schedule.
 # A merge request can edit .gitlab-ci.yml. Keep the pipeline's configuration in another project, or give it a code owner.
 #
 #   include: {remote: "https://HOST/evenkeel/deploy/ci/gitlab.yml"}
 #   variables: {EVENKEEL_MANIFESTS: deploy/, EVENKEEL_PACKAGE: "https://HOST/evenkeel/archive/COMMIT.tar.gz"}
 #
 # Evenkeel is not on PyPI: EVENKEEL_PACKAGE is the URL or absolute path of its wheel or source archive.
-# For the nightly job, create a pipeline schedule and a protected variable EVENKEEL_KUBECONFIG of type File.
+#
+# For the night, create a pipeline schedule for the default branch, and choose its cluster with NIGHT_CONTEXT:
+# - A context's name: the night disrupts that cluster. Add the variable EVENKEEL_KUBECONFIG of type File. Protect it, and
+#   limit it to the environment evenkeel-nightly, so that no merge request gets it.
+# - Empty: the night installs NIGHT_ENVIRONMENT of your evenkeel.yaml (default: staging) on a new kind cluster. Tag the job
+#   for a shell runner with Docker, kind, and the pip of a virtual environment with Python 3.15.
 .evenkeel:
   image: python:3.15-slim
-  variables:
-    EVENKEEL_RUNS: $CI_PROJECT_DIR/evenkeel
   before_script:
     # Install from outside the checkout, and keep no cache in it: a merge request could plant a package there.
     - (cd / && pip install --quiet "${EVENKEEL_PACKAGE:?set it to the URL or path of a wheel or source archive of Evenkeel}")
@@ -44,14 +47,35 @@ evenkeel:
 evenkeel-nightly:
   extends: .evenkeel
   rules:
-    - if: $CI_PIPELINE_SOURCE == "schedule"
-  timeout: 1h
-  resource_group: evenkeel # nightly runs never overlap
+    - if: $CI_PIPELINE_SOURCE == "schedule" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+  environment: {name: evenkeel-nightly, action: verify}
+  resource_group: evenkeel # nights never overlap
+  timeout: 3h
+  variables:
+    RUNNER_SCRIPT_TIMEOUT: 160m # after_script does not run once the whole job has timed out
+    RUNNER_AFTER_SCRIPT_TIMEOUT: 10m
+    EVENKEEL_RUNS: $CI_PROJECT_DIR/evenkeel-nights
+  cache: {key: evenkeel-nights, paths: [evenkeel-nights], when: always} # several runners need a distributed cache
   script:
-    - evenkeel run --cluster=kubeconfig --kubeconfig="$EVENKEEL_KUBECONFIG"
+    - rm -f "$EVENKEEL_RUNS/latest" # so that last night's report is never published as tonight's
+    - |
+      if [ -n "$NIGHT_CONTEXT" ]; then
+        set -- --context="$NIGHT_CONTEXT" --kubeconfig="${EVENKEEL_KUBECONFIG:?add it as a protected variable of type File}"
+      else
+        (cd / && evenkeel --install-renderers)
+        set -- --cluster=kind --environment="${NIGHT_ENVIRONMENT:-staging}"
+      fi
+      evenkeel run "$@" --policy=evenkeel.yaml --allow-disruption
   after_script:
-    # Roll back what a cancelled or killed run has left.
-    - evenkeel cluster heal --cluster=kubeconfig --kubeconfig="$EVENKEEL_KUBECONFIG"
+    # Roll back what a cancelled or killed run has left. If that fails, the report is still published.
+    - code=0; evenkeel cluster heal ${NIGHT_CONTEXT:+--context="$NIGHT_CONTEXT" --kubeconfig="$EVENKEEL_KUBECONFIG"} || code=$?
+    - |
+      if [ -d "$EVENKEEL_RUNS/latest" ]; then
+        cp -RL "$EVENKEEL_RUNS/latest" evenkeel-night
+        (cd "$EVENKEEL_RUNS" && find . -maxdepth 1 -name "2*Z*" | sort | head -n -90 | xargs rm -rf) # keep 90 nights
+        evenkeel report history --out=evenkeel-night/history.html
+      fi
+    - exit $code
   artifacts:
-    paths: [evenkeel]
-    reports: {junit: evenkeel/latest/junit.xml}
+    paths: [evenkeel-night]
+    reports: {junit: evenkeel-night/junit.xml}

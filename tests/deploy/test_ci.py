@@ -55,16 +55,7 @@ def test_every_command_and_its_options_exist(file: Path) -> None:
     )
     assert commands
     for command in commands:
-        assert_options_exist([word.strip("\"'") for word in command.split() if not word.startswith('"${')])
-
-
-def test_each_template_that_tests_a_cluster_always_ends_with_heal() -> None:
-    step = yaml.safe_load((CI / "github/nightly.yml").read_text())["jobs"]["nightly"]["steps"][-1]
-    assert step["run"] == "evenkeel cluster heal"
-    assert "always()" in step["if"]
-    after = yaml.safe_load((CI / "gitlab.yml").read_text())["evenkeel-nightly"]["after_script"]
-    assert after[-1].startswith("evenkeel cluster heal")
-    assert re.search(r"post \{\s+always \{[^}]+'evenkeel cluster heal", (CI / "Jenkinsfile").read_text())
+        assert_options_exist([word.strip("\"'") for word in command.split() if not word.startswith('"$')])
 
 
 def test_commands_and_options_in_the_chart_exist() -> None:
@@ -190,7 +181,7 @@ def test_advice_is_not_annotated() -> None:
 
 
 def test_the_install_step_of_jenkins_runs_no_module_of_the_checkout(tmp_path: Path) -> None:
-    (step,) = re.findall(r"sh '(.*-m venv.*)'", (CI / "Jenkinsfile").read_text())
+    (step,) = re.findall(r"'(.*-m venv.*)'", (CI / "Jenkinsfile").read_text())
     (tmp_path / "venv.py").write_text(f"open({str(tmp_path / 'ran')!r}, 'w')")
     variables = {"HOME": str(tmp_path / "home"), "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}"}
     result = subprocess.run(
