@@ -120,6 +120,7 @@ def compare(old_run: Run, new_run: Run, names: tuple[str, str] = ("", "")) -> Co
     labels = next((pair for pair in ((old_run.timings, new_run.timings), names) if len(set(pair) - {""}) == 2), ids)
     both = trends.of_runs([old_run, new_run])
     tests = [trend for trend in both if trend.subject.kind in points.TEST_KINDS - {Kind.FAULT}]
+    tests = [trend for trend in tests if any(p and p.verdict is not Verdict.NOT_APPLICABLE for p in trend.history)]
     findings = points.findings(old_run) | points.findings(new_run)
     return Comparison(
         labels=labels,

@@ -141,9 +141,9 @@ def fixable_rows(run: Run, rows: Sequence[Row]) -> Sequence[Row]:
 
     A run with a plan, which comes from `evenkeel prove`, is about the application. So it leaves out the rows of shared
     components such as DNS. It also leaves out the cells that have the same root cause as one of those rows, unless that
-    cause is one of the application's own workloads.
+    cause is one of the application's own workloads. A night evaluates the matrix, and keeps all rows.
     """
-    if run.plan is None:
+    if run.plan is None or (run.matrix is not None and run.matrix.evaluated):
         return rows
     shared_causes = {cause.object for row in rows if row.shared for cell in row.cells for cause in cell.causes[:1]}
     application_rows = [row for row in rows if not row.shared]

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
 from itertools import islice
 from pathlib import PurePosixPath
-from statistics import mean
+from statistics import fmean
 
 from msgspec import Struct, structs
 
@@ -121,7 +121,7 @@ def merge(runs: Iterable[Sequence[SubjectResult]]) -> list[SubjectResult]:
             if point.subject.kind is Kind.RECOVERY and point.seconds is not None:
                 times[point.subject].append(point.seconds)
     for subject, seconds in times.items():
-        by_subject[subject] = structs.replace(by_subject[subject], seconds=mean(seconds))
+        by_subject[subject] = structs.replace(by_subject[subject], seconds=fmean(seconds))
     return list(by_subject.values())
 
 
@@ -235,7 +235,7 @@ def _recovery_points(run: Run) -> Iterator[SubjectResult]:
                 times[subject].append(timing.seconds)
                 limits_s[subject] = timing.budget_s
     for subject, seconds in times.items():
-        yield SubjectResult(subject=subject, verdict=Verdict.PASS, seconds=mean(seconds), budget_s=limits_s[subject])
+        yield SubjectResult(subject=subject, verdict=Verdict.PASS, seconds=fmean(seconds), budget_s=limits_s[subject])
 
 
 def _weakness_points(run: Run, tests: Sequence[TestResult]) -> Iterator[SubjectResult]:

@@ -85,7 +85,8 @@ def compute_trends(runs: Sequence[Sequence[SubjectResult]], tonight: int = 1) ->
                 if point.verdict is not Verdict.UNKNOWN:
                     latest[point.subject] = point
     retested = [points.retests_of(run_points) for run_points in runs]
-    last_attempts = _last_attempts(runs)
+    cells = (series for subject, series in by_subject.items() if subject.kind is Kind.SCENARIO)
+    last_matrix = max(map(_last_index, cells), default=0)
     trends = []
     for subject, series in by_subject.items():
         if tested_by := {name for point in series if point for name in point.tested_by}:
@@ -97,7 +98,10 @@ def compute_trends(runs: Sequence[Sequence[SubjectResult]], tonight: int = 1) ->
         if subject.kind is Kind.PLANNED:
             series = _with_closures(series, retested)
         trends.append(trend := Trend(subject=subject, history=series))
-        has_run = any(series[max(len(runs) - tonight, last_attempts.get(_attempt_of(subject), 0)) :])
+        # A cell or a finding is not carried past the last run that should have had it.
+        control = by_subject.get(TrackedSubject(Kind.CONTROL, subject.name), ()) if subject.kind is Kind.FINDING else ()
+        last_attempt = last_matrix if subject.kind is Kind.SCENARIO else _last_index(control)
+        has_run = any(series[max(len(runs) - tonight, last_attempt) :])
         if subject.kind is Kind.RECOVERY:
             _set_duration_status(trend, has_run=has_run)
         else:
@@ -117,19 +121,8 @@ def _with_closures(series: Iterable[SubjectResult | None], retested: Iterable[se
     return closed
 
 
-def _attempt_of(subject: TrackedSubject) -> str | None:
-    """Return the key in `_last_attempts` of a cell or a finding."""
-    return {Kind.SCENARIO: "", Kind.FINDING: subject.name}.get(subject.kind)
-
-
-def _last_attempts(runs: Sequence[Sequence[SubjectResult]]) -> dict[str | None, int]:
-    """Return the last run of each control, and under "" that of the matrix. What it lacks is not carried past it."""
-    return {
-        point.subject.name if point.subject.kind is Kind.CONTROL else "": number
-        for number, run_points in enumerate(runs)
-        for point in run_points
-        if point.subject.kind in (Kind.CONTROL, Kind.SCENARIO)
-    }
+def _last_index(series: Sequence[SubjectResult | None]) -> int:
+    return next((number for number in reversed(range(len(series))) if series[number]), 0)
 
 
 def _failures(series: Sequence[SubjectResult | None]) -> list[Failure]:

@@ -51,7 +51,9 @@ def summary(tests: Sequence[rows.Row], runs: Sequence[Run]) -> list[str]:
     """Summarize the results in a few sentences."""
     cluster = one_line(runs[-1].cluster.name) or "the system"
     outcomes = Counter(row.outcome for row in tests)
-    parts = [f"{outcomes[each]:,} {each}" for each in (*OUTCOMES.values(), rows.NOT_TESTED) if outcomes[each]]
+    parts = [
+        f"{outcomes[each]:,} {each}" for each in (*OUTCOMES.values(), rows.FIXED, rows.NOT_TESTED) if outcomes[each]
+    ]
     sentences = [f"{count(len(tests), 'test')}: {', '.join(parts)}."] if tests else []
     if faults := sum(fault.injected is not None for run in runs for fault in run.experiments):
         sentences.append(f"Parts of {cluster} were broken on purpose {count(faults, 'time')}.")

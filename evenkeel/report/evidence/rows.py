@@ -14,6 +14,8 @@ from evenkeel.report.results import TestKind, TestResult
 
 DEFAULT_VALID_DAYS = 90
 NOT_TESTED = "not tested"
+FIXED = "fixed"
+_VERIFIED = "another test has verified the fix; this one has not run since"
 
 
 class Failure(NamedTuple):
@@ -24,7 +26,7 @@ class Failure(NamedTuple):
 
 
 class Row(NamedTuple):
-    """One test. `outcome` is a word of `results.OUTCOMES` or `NOT_TESTED`, and `remark` gives its reason."""
+    """One test. `outcome` is a word of `results.OUTCOMES`, `FIXED` or `NOT_TESTED`, and `remark` gives its reason."""
 
     name: str
     test: TestResult
@@ -78,10 +80,7 @@ def of_runs(runs: Sequence[Run], now: str) -> list[Row]:
             outcome = NOT_TESTED
         elif test.verdict is Verdict.FAIL and trend and not trend.open_failure:
             is_fixed = bool(failures and failures[-1].fixed)
-            outcome = NOT_TESTED
-            remark = (
-                "a later test verified the fix, but this one has not run since" if is_fixed else "no longer applies"
-            )
+            outcome, remark = (FIXED, _VERIFIED) if is_fixed else (NOT_TESTED, "it no longer applies")
         elif parse_timestamp(now) - parse_timestamp(run.started) > timedelta(days=days):
             outcome, remark = NOT_TESTED, f"its result ({outcome}) is older than {days} days"
         rows.append(Row(str(subject), test, last_ran.get(subject), outcome, remark, failures))

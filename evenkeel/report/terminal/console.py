@@ -61,7 +61,7 @@ class _WordTable(Table):
         while sum(widths) > room:
             widths[max((n for n, width in enumerate(widths) if width > least[n]), key=widths.__getitem__)] -= 1
         for column, width in zip(self.columns, widths, strict=True):
-            column.max_width = width
+            column.width = width
         yield from super().__rich_console__(console, options)
 
     def _paragraphs(self, console: Console) -> Iterator[Table]:
