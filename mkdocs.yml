@@ -50,6 +50,7 @@ nav:
       - how-to/pytest.md
       - how-to/own-controls.md
       - how-to/addresses.md
+      - how-to/night.md
       - how-to/prove.md
       - how-to/one-fault.md
       - how-to/observe.md

@@ -21,10 +21,14 @@ def export_for_arguments(config: pytest.Config, arguments: Sequence[str]) -> Non
     parser.add_argument("--allow-disruption", "--evenkeel-allow-disruption", action="store_true")
     parser.add_argument("--policy")
     parser.add_argument("--evenkeel-policy")
+    parser.add_argument("--evenkeel", action="store_true")
     with suppress(ArgumentError):
         options, _ = parser.parse_known_args(arguments)
         if options.allow_disruption:
-            export(config, options.evenkeel_policy or options.policy)
+            from evenkeel.base.profile import policy_file
+
+            of_night = policy_file.in_working_directory() if options.evenkeel else ""
+            export(config, options.evenkeel_policy or options.policy or of_night)
 
 
 def export(config: pytest.Config, policy: str | None) -> None:

@@ -25,6 +25,7 @@ PARTS = (
     "evenkeel.control_plugin",
     "evenkeel.report.recorder",
     "evenkeel.conformance.plugin",
+    "evenkeel.night.plugin",
 )
 """The modules of the pytest plugins that `--evenkeel` loads."""
 
@@ -73,12 +74,32 @@ def pytest_configure(config: pytest.Config) -> None:
     from evenkeel.audit import suites
 
     requested_paths = config.args if config.args_source != pytest.Config.ArgsSource.INVOCATION_DIR else []
-    layers = suites.READ_ONLY_SUITES + (
-        suites.DISRUPTIVE_SUITES if config.getoption("evenkeel_allow_disruption") else ()
-    )
+    layers: tuple[str, ...] = suites.READ_ONLY_SUITES
+    if config.getoption("evenkeel_allow_disruption"):
+        tests = _choose_night(config)
+        layers += suites.DISRUPTIVE_SUITES if tests is None else suites.NIGHT_SUITES
+        requested_paths = list(dict.fromkeys([*requested_paths, *(tests or ())]))
     # Files, not directories: the project's `python_files` must not decide which built-in controls run.
     files = [str(file) for layer in layers for file in sorted((suites.SUITES_DIR / layer).glob("test_*.py"))]
     config.args = [*requested_paths, *files]
+
+
+def _choose_night(config: pytest.Config) -> list[str] | None:
+    """Make the run a night if it asks for one, and return the paths of its own tests. Raises `pytest.UsageError`."""
+    from evenkeel.audit.plugin import get_session
+    from evenkeel.base.profile import ProfileError
+    from evenkeel.chaos.context import night
+
+    audit = get_session(config)
+    try:
+        chosen = night.choose(audit.option, names_application=audit.names_application)
+    except ProfileError as error:
+        raise pytest.UsageError(str(error)) from error
+    if chosen is None:
+        return None
+    config.stash[night.NIGHT_KEY] = chosen
+    config.option.evenkeel_policy = chosen.policy
+    return list(map(str, chosen.tests))
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -10,7 +10,7 @@ import pytest
 
 from evenkeel.audit.advice import FindingClassifier
 from evenkeel.audit.fixture_names import control_fixture
-from evenkeel.audit.part import Narrowing
+from evenkeel.audit.part import Narrowing, without_platform
 from evenkeel.audit.plugin import get_session
 from evenkeel.audit.violations import MatrixAudit
 from evenkeel.base.inputs import limits
@@ -117,6 +117,8 @@ def _estimate_once(config: pytest.Config) -> None:
         failure_matrix = Matrix(reason=str(error))
     except Exception as error:
         failure_matrix = Matrix(reason=f"the estimate failed: {type(error).__name__}: {error}")
+    if not audit.covers_platform:
+        failure_matrix = without_platform(failure_matrix)
     best_effort = {name for name in audit.input.profile.tiers if not audit.input.profile.tier(name).has_objective}
     audit.classifier = FindingClassifier(failure_matrix, confined=bool(audit.input.namespace), best_effort=best_effort)
     narrowing = None

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import sys
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
@@ -67,6 +68,7 @@ class InputOptions:
     dependencies: str = ""
     prometheus_url: str = ""
     check_images: bool = False
+    allow_disruption: bool = False
 
     @property
     def has_manifests(self) -> bool:
@@ -270,11 +272,13 @@ def read_policy(options: InputOptions, facts: Mapping[str, Any]) -> Profile:
     """
     paths = [Path(path) for path in options.manifests if path != "-"]
     with _as_input_error(ProfileError):
-        if options.provider == NO_CLUSTER:
-            policy = policy_file.find(options.policy, paths)
-        else:
-            policy = policy_file.find_for_cluster(options.policy)
+        policy = (policy_file.find_for_cluster if options.allow_disruption else policy_file.find)(options.policy, paths)
         profile = detection.select_profile(options.profile, facts, policy)
+        if policy is not None and not options.policy and options.provider != NO_CLUSTER:
+            profile, lost = policy_file.without_trust(profile)
+            if lost and facts:  # the policy is also read before the connection
+                keys = ", ".join(f"`{key}`" for key in lost)
+                sys.stderr.write(f"Not used from {policy}: {keys}. If you trust the file, add --policy {policy}\n")
         profile = measurements.apply(profile, options.dependencies, policy, paths)
     if on_kind.applies(options.provider, next(iter(options.environment), "")):
         profile = on_kind.adapt(profile)

@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import re
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass
 from typing import Protocol
 
 from msgspec.structs import replace
 
 from evenkeel.base.result.coverage import CoverageGap
-from evenkeel.base.result.matrix import Matrix, Row
+from evenkeel.base.result.matrix import Cell, Matrix, Row
 from evenkeel.base.result.model import NO_OWNER, Part
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.wording import did_you_mean, one_line
@@ -52,10 +53,31 @@ def _objects(snapshot: Snapshot) -> Iterator[Object]:
     return (obj for group in (*snapshot.objects.values(), snapshot.other_objects) for obj in group)
 
 
+def without_platform(whole: Matrix) -> Matrix:
+    """Return the matrix without the cluster's own rows, and without a limit on outages that the cluster causes."""
+
+    def judged(cell: Cell) -> Cell:
+        is_platform = any(control.startswith("SYS-") for cause in cell.causes[:1] for control in cause.controls)
+        return replace(cell, allowed_s=None) if is_platform else cell
+
+    rows = [replace(row, cells=list(map(judged, row.cells))) for row in whole.rows if not row.shared]
+    return replace(whole, rows=rows)
+
+
 class ObjectSelection(Protocol):
     """The objects whose findings count in a run."""
 
     def has_object(self, reference: str, *, is_platform: bool = False) -> bool: ...
+
+
+@dataclass(frozen=True)
+class InNamespaces:
+    """Selects only what is known to be in these namespaces."""
+
+    names: Collection[str]
+
+    def has_object(self, reference: str, *, is_platform: bool = False) -> bool:
+        return _namespace(reference) in self.names
 
 
 class Narrowing:

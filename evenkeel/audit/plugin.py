@@ -155,7 +155,7 @@ def pytest_collection_modifyitems(session: pytest.Session, config: pytest.Config
         _check_statements(audit.input.profile, collected_ids)
     expression = audit.option("controls")
     standard_only = not audit.option("complete")
-    named = f"{expression} {config.getoption('keyword')}"
+    named = " ".join([expression, config.getoption("keyword"), *audit.named_controls])
     matches = _parse_selection(expression, collected_ids) if expression else None
 
     def is_selected(item: pytest.Item) -> bool:

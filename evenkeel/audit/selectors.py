@@ -174,7 +174,7 @@ def _of_tiers(profile: Profile, names: Collection[str]) -> Iterator[UnmatchedSel
 def _service_globs(profile: Profile) -> dict[str, Sequence[str]]:
     return {
         "application.critical": profile.application.critical,
-        "accept_untested": profile.accept_untested,
+        "accept_untested": [entry.partition(" ")[0] for entry in profile.accept_untested],
         "disruption.accept_outage": profile.disruption.accept_outage,
         "disruption.disposable_data": profile.disruption.disposable_data,
         "access.entries": profile.access.entries,

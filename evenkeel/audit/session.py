@@ -6,6 +6,7 @@ selection is called the part.
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -59,6 +60,8 @@ class AuditSession:
         self.outcomes: list[ControlOutcome] = []
         self.classifier = FindingClassifier()  # until the failure matrix has been estimated
         self.part: Part | None = None
+        self.covers_platform = True
+        self.named_controls: Collection[str] = ()  # selected as if by their ids
         self.narrowing: ObjectSelection | None = None  # for a part, it is set with the failure matrix
 
     def ownership(self) -> Ownership:
@@ -109,8 +112,10 @@ class AuditSession:
             self.choice.check_unchanged(self.input.cluster)
             self.choice.check_clients()
 
-    def open(self) -> None:
+    def open(self, *, reads_all: bool = False) -> None:
         """Validate the options, load the files that they name, and connect to the cluster.
+
+        With `reads_all`, `--namespace` confines only the faults.
 
         Raises:
             pytest.UsageError: An option or a file is invalid, or the cluster is unreachable.
@@ -127,7 +132,7 @@ class AuditSession:
             # From a cluster, only --namespace is read, because the user may have no access to others. Files are read
             # whole, and --namespace then only narrows what is reported.
             namespace = options.namespace if options.provider == NO_CLUSTER else ""
-            self.input = open_input(replace(options, namespace="") if namespace else options)
+            self.input = open_input(replace(options, namespace="") if namespace or reads_all else options)
             if owners or namespace:
                 self._narrow(Part(owners=owners, namespace=namespace))
         except InputError as error:
@@ -168,6 +173,7 @@ class AuditSession:
             dependencies=self.option("dependencies"),
             prometheus_url=self.option("prometheus_url"),
             check_images=self.option("check_images"),
+            allow_disruption=self.option("allow_disruption"),
         )
 
     def _render_options(self) -> RenderOptions:

@@ -14,6 +14,8 @@ READ_ONLY_SUITES = ("system", "application", "access", "lifecycle")
 """Suites that only read."""
 DISRUPTIVE_SUITES = ("recovery", "elasticity")
 """Suites that run experiments and load tests."""
+NIGHT_SUITES = ("elasticity", "night")
+"""Suites that a night runs in their place."""
 
 
 def import_suite(file: Path) -> ModuleType:

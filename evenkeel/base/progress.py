@@ -27,6 +27,11 @@ def record(message: str) -> None:
         listener(message)
 
 
+def is_shown() -> bool:
+    """Return whether the caller is within `reporting_to`."""
+    return _listener.get() is not None
+
+
 @contextmanager
 def as_status(update: Callable[[str], None]) -> Iterator[None]:
     """Within the block, send the messages of `report` to `update` instead of the listener, and pause the heartbeat.

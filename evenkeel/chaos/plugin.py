@@ -24,6 +24,10 @@ if TYPE_CHECKING:
 
 EXPERIMENT_REPORT_PROPERTY = "evenkeel.experiment"
 DISRUPTION_NOT_ALLOWED = "experiments change the cluster: permit them with --allow-disruption"
+NO_NIGHT = (
+    ". To test your services, name their namespace with --namespace, or under `night.namespaces` in evenkeel.yaml; "
+    "--conformance brings its own application"
+)
 
 
 def settings_from_options(cluster: Cluster, config: pytest.Config) -> Settings:
@@ -116,16 +120,19 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     ):
         return
     from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
+    from evenkeel.chaos.context.night import NIGHT_KEY
     from evenkeel.chaos.experiment.steps import preparation
     from evenkeel.chaos.safety.preflight import RefusedError
 
     settings = settings_from_options(cluster, config)
     installs_application = config.getoption("evenkeel_conformance") and not get_session(config).names_application
+    needs_application = not installs_application and NIGHT_KEY not in config.stash
     try:
-        (preparation.require_permission if installs_application else preparation.check_settings)(settings)
+        (preparation.check_settings if needs_application else preparation.require_permission)(settings)
         traffic_preflight.check(settings)
     except RefusedError as error:
-        raise pytest.UsageError(f"--allow-disruption {error}") from error
+        hint = NO_NIGHT if needs_application and not get_session(config).names_application else ""
+        raise pytest.UsageError(f"--allow-disruption {error}{hint}") from error
     except ValueError as error:
         raise pytest.UsageError(str(error)) from error
 

@@ -10,7 +10,6 @@ from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Scenario
 from evenkeel.base.result.model import ENVIRONMENT_LAYER, Control, Doubt, Run, Verdict
 from evenkeel.base.result.plan import PlanResult
-from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED, worst_exit_code
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks import early_eviction
 from evenkeel.kube.clusters.kind.startup import Obstacle
@@ -52,7 +51,10 @@ def _coverage_control(plan: PlanResult, declared: Collection[str]) -> Control:
 
 
 def mark_untestable(run: Run, reasons: Mapping[Scenario, str]) -> None:
-    """Show the scenarios for which the cluster was too small as unknown. Their estimates describe only that cluster."""
+    """Show the scenarios for which the cluster was too small as unknown. Their estimates describe only that cluster.
+
+    Only a strict run has asked for every scenario, and so gets a control that is unknown.
+    """
     if not reasons:
         return
     run.controls.append(
@@ -60,7 +62,7 @@ def mark_untestable(run: Run, reasons: Mapping[Scenario, str]) -> None:
             id="size",
             title="The cluster has the nodes for every scenario",
             layer=ENVIRONMENT_LAYER,
-            verdict=Verdict.UNKNOWN,
+            verdict=Verdict.UNKNOWN if run.strict else Verdict.NOT_APPLICABLE,
             reason=f"not tested: {', '.join(scenario.label for scenario in reasons)}",
             doubts=[Doubt(object=scenario.label, message=reason) for scenario, reason in reasons.items()],
         )
@@ -83,16 +85,10 @@ def eviction_notes(run: Run) -> list[str]:
     ]
 
 
-def session_code(run: Run, exit_code: int) -> int:
-    """Return the exit code for a pytest session of load tests or of the user's own tests.
-
-    A session in which no control was applicable succeeds. A session with an `unknown` control or no result does not.
-    """
-    verdicts = {control.verdict for control in run.controls}
-    if exit_code == EXIT_NOTHING_EVALUATED and verdicts == {Verdict.NOT_APPLICABLE}:
-        return 0
-    has_verdict = Verdict.UNKNOWN not in verdicts and (verdicts or run.passed_tests)
-    return worst_exit_code([exit_code, 0 if has_verdict else EXIT_NOTHING_EVALUATED])
+def has_own_result(run: Run) -> bool:
+    """Return whether a run of only the user's tests has a result, and no control of theirs is `unknown`."""
+    verdicts = {control.verdict for control in run.controls if control.layer != ENVIRONMENT_LAYER}
+    return Verdict.UNKNOWN not in verdicts and bool(verdicts or run.passed_tests)
 
 
 def complete(run: Run, obstacles: Sequence[Obstacle], notes: Sequence[str], declared: Collection[str] = ()) -> None:

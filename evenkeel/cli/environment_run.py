@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 import dataclasses
-import shutil
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import Any
 
 import msgspec
 import typer
 from msgspec.structs import replace
 
+from evenkeel.audit import suites
 from evenkeel.audit.header import profile_header
 from evenkeel.base import profile as profiles
 from evenkeel.base import progress
@@ -23,49 +22,55 @@ from evenkeel.base.inputs.limits import LimitError
 from evenkeel.base.profile import Profile, ProfileError, on_kind, policy_file
 from evenkeel.base.result import model
 from evenkeel.base.result.matrix import Scenario
-from evenkeel.base.result.plan import PlanResult
-from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_NOTHING_EVALUATED, worst_exit_code
+from evenkeel.base.result.plan import PlannedTest, PlanResult
+from evenkeel.base.result.verdict import (
+    EXIT_FAILED,
+    EXIT_INTERRUPTED,
+    EXIT_NOTHING_EVALUATED,
+    summarize,
+    worst_exit_code,
+)
+from evenkeel.base.timing.durations import parse_duration
 from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.context.night import Night
 from evenkeel.chaos.context.settings import Settings, option_names
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.installer import Installer, admit_clients, may_need_addons
 from evenkeel.chaos.prove.plan import estimation
 from evenkeel.chaos.prove.plan.scope import Scope
-from evenkeel.chaos.prove.run.plan_run import ENDING_ERRORS, PlanRun
+from evenkeel.chaos.prove.run.plan_run import ENDING_ERRORS
 from evenkeel.chaos.safety import interrupt
 from evenkeel.chaos.scraping import monitors
 from evenkeel.cli import (
     audit_output,
-    environment_gaps,
     environment_preview,
     environment_results,
+    exit_text,
     options,
-    prove_runner,
     run_session,
     suite_runner,
 )
 from evenkeel.cli.disruption import build_settings
 from evenkeel.cli.environments import EnvironmentReader
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
+from evenkeel.cli.prove import NAMESPACE_TIME
 from evenkeel.cli.report_paths import run_directory
 from evenkeel.kube.clusters.cluster import ClusterError
-from evenkeel.kube.clusters.kind import autoscalers, kind
+from evenkeel.kube.clusters.kind import kind
 from evenkeel.kube.clusters.kind.size import Size
 from evenkeel.kube.clusters.kind.startup import Obstacle
 from evenkeel.kube.clusters.provider import ProviderUnavailableError
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.rest import Rest
-from evenkeel.kube.snapshot.views.workloads import all_workloads
 from evenkeel.report import origin, runs, weaknesses, wording
 from evenkeel.report.environments import rows_of
 from evenkeel.report.writer import RunWriter
 from evenkeel.sources.declared import declaration as declarations
 from evenkeel.sources.declared import installation
 from evenkeel.sources.declared.installation import Installation
-from evenkeel.sources.model import Document, SourceError
+from evenkeel.sources.model import SourceError
 from evenkeel.sources.selection import SelectionError, select_names
 
-AUTOSCALER_CONTROL = "ELA-13"
 REQUIRED_SCENARIOS = (Scenario.NODE, Scenario.CONTROL_PLANE)
 HERE = "."
 
@@ -76,9 +81,7 @@ class Request:
 
     reader: EnvironmentReader
     values: Mapping[str, Any]
-    seconds: float
-    is_default_time: bool = False
-    custom_suites: Sequence[Path]
+    night: Night
     size: Size
     dry_run: bool
     only_suites: bool = False
@@ -102,7 +105,7 @@ def execute(request: Request) -> int:
     request = dataclasses.replace(request, size=size)
     settings = Settings(cluster=on_kind.KIND, environment=name, locustfile=str(request.values["locustfile"] or ""))
     preview = environment_preview.Preview(
-        settings, planned, policy, size, request.custom_suites, request.only_suites, request.allow_external
+        settings, planned, policy, size, request.night.tests, request.only_suites, request.allow_external
     )
     with exit_on_error(ProviderUnavailableError, ClusterError, OSError, LimitError, ValueError):
         for line in preview.check(verbose=request.dry_run):
@@ -111,7 +114,8 @@ def execute(request: Request) -> int:
     if request.dry_run:
         if audit.summary.exit_code:
             _say(f"With this audit, a real run would not pass; see `evenkeel audit . --environment {name}`.")
-        return preview.show(_scope(planned, size), request.seconds, is_default_time=request.is_default_time)
+        seconds = parse_duration(request.night.time or NAMESPACE_TIME)
+        return preview.show(_scope(planned, request), seconds, is_default_time=not request.night.time)
     since = Path(request.values["since"]) if request.values["since"] else None
     with exit_on_error(OSError, runs.NoRunError):
         provenance = origin.collect([HERE], request.values["approved_by"])
@@ -130,9 +134,11 @@ def _plan(request: Request, policy: Profile) -> tuple[str, Installation]:
     return name, installation.plan(declaration, name, policy.for_manifests().in_scope)
 
 
-def _scope(planned: Installation, size: Size) -> Scope:
-    required = [scenario for scenario in REQUIRED_SCENARIOS if scenario not in size.untestable]
-    return Scope(namespaces=planned.namespaces, required=required, untestable=size.untestable)
+def _scope(planned: Installation, request: Request) -> Scope:
+    untestable = request.size.untestable
+    scope = Scope(namespaces=planned.namespaces, columns=request.night.scenarios, untestable=untestable)
+    wanted = [scenario for scenario in REQUIRED_SCENARIOS if scope.selects(PlannedTest("", scenario))]
+    return dataclasses.replace(scope, required=[scenario for scenario in wanted if scenario not in untestable])
 
 
 def _audit(request: Request) -> model.Run:
@@ -160,8 +166,7 @@ class _EnvironmentRun:
     _outcomes: list[tuple[int, str]] = field(default_factory=list)
     _obstacles: Sequence[Obstacle] = ()
     _notes: list[str] = field(default_factory=list)
-    _autoscalers: Sequence[Document] = ()  # those of the manifests
-    _has_autoscaler: bool = False  # on the cluster
+    _autoscaled: Sequence[str] = ()
 
     def execute(self, audit: model.Run) -> int:
         """Create the cluster, install and test the environment, write the report, and return the exit code."""
@@ -169,13 +174,14 @@ class _EnvironmentRun:
         run.cluster = model.Cluster(name=kind.CONTEXT, provider="kind", environment=self.name, declared=True)
         run.profile, run.strict, run.matrix = audit.profile, audit.strict, audit.matrix
         if not self.request.only_suites:
-            self._add(audit, "the audit", audit.summary.exit_code or 0)
+            run.controls, run.problems = list(audit.controls), list(audit.problems)
+            self._outcomes.append((audit.summary.exit_code or 0, f"the audit: {wording.headline(audit).rstrip('.')}"))
         self.writer.save()
         self.writer.mark_as_latest()
         if ignored := on_kind.ignored(self.policy):
             self._note(f"Not used on kind, because they refer to real systems: {', '.join(ignored)}.")
         try:
-            self._autoscalers = installation.autoscalers(self.installation, self.name)
+            self._autoscaled = installation.autoscaled(self.installation, self.name)
             with (
                 interrupt.graceful_shutdown(),
                 progress.reporting_to(partial(_say, hanging=6)),
@@ -184,7 +190,7 @@ class _EnvironmentRun:
                 self._install(new)
                 self._test()
         except KeyboardInterrupt:
-            self._outcomes.append((EXIT_INTERRUPTED, prove_runner.INTERRUPTED))
+            self._outcomes.append((EXIT_INTERRUPTED, exit_text.INTERRUPTED))
         except (*ENDING_ERRORS, SourceError, LimitError, OSError, ValueError) as error:
             run.problems.append(f"the run ended early: {error}")
             self._outcomes.append((EXIT_NOTHING_EVALUATED, run.problems[-1]))
@@ -223,7 +229,7 @@ class _EnvironmentRun:
         self.writer.save()
 
     def _test(self) -> None:
-        """Run the load tests of the autoscalers, the faults and the user's tests, or with `only_suites` the last."""
+        """Run the night without its read-only controls, or with `only_suites` only the user's tests."""
         values = {**self.request.values, "cluster": "kind", "context": kind.CONTEXT, "kubeconfig": None}
         values |= {"environment": self.name, "accept_outage": True}  # nobody else uses this cluster
         values["profile"] = values["profile"] or on_kind.KIND  # `extends` in the policy describes the real cluster
@@ -233,7 +239,7 @@ class _EnvironmentRun:
             dependencies_file=values["dependencies"],
         )
         settings = replace(settings, environment=self.name)
-        scope = _scope(self.installation, self.request.size)
+        scope = _scope(self.installation, self.request)
         running = self._survey(settings, scope)
         if not running:
             self._outcomes.append((EXIT_NOTHING_EVALUATED, "no service runs that a fault could test"))
@@ -243,16 +249,33 @@ class _EnvironmentRun:
         # The default of --app is the reference application, which is not installed here.
         if values["app"] == options.REFERENCE_APP:
             values["app"] = running[0]
-        if not self.request.only_suites:
-            if self._has_autoscaler:
-                self._drive_autoscalers(values)
-            with autoscalers.paused(Rest.for_cluster(settings.open_cluster())) as paused:
-                if paused:
-                    self._note(f"These autoscalers are paused during the faults: {join_truncated(paused)}.")
-                self._prove(settings, scope)
-        if self.request.custom_suites:
-            progress.report("running your tests")
-            self._run_suites("your tests", values, (), self.request.custom_suites)
+        night = dataclasses.replace(
+            self.request.night,
+            namespaces=scope.namespaces,
+            is_installed=True,
+            untestable=scope.untestable,
+            required=scope.required,
+            autoscaled=self._autoscaled,
+        )
+        self._run_session(values, None if self.request.only_suites else night)
+
+    def _run_session(self, values: Mapping[str, Any], night: Night | None) -> None:
+        """Continue the run with pytest. Raises `KeyboardInterrupt` if the session was interrupted."""
+        run, layers = self.writer.run, suites.NIGHT_SUITES if night else ()
+        arguments = [*options.to_arguments(**values, run_dir=self.writer.directory), "--capture=no"]
+        session = run_session.run(arguments, layers, self.request.night.tests, night=night, continued=self.writer)
+        if session.exit_code == EXIT_INTERRUPTED:
+            raise KeyboardInterrupt
+        if session.exit_code not in (0, EXIT_FAILED, EXIT_NOTHING_EVALUATED):
+            self._outcomes.append((session.exit_code, "the tests could not run, for the reason given above"))
+            return
+        summarize(run, session.exit_code)
+        self._outcomes.append((session.exit_code, exit_text.reason(run)))
+        if night is not None:
+            missing = environment_results.missing_scenarios(run.plan or PlanResult(), night.required)
+            self._outcomes += [(EXIT_NOTHING_EVALUATED, problem) for problem in missing]
+        elif not environment_results.has_own_result(run):
+            self._outcomes.append((EXIT_NOTHING_EVALUATED, "your tests have no result"))
 
     def _survey(self, settings: Settings, scope: Scope) -> list[str]:
         """Record the cluster and its estimated matrix in the run, and return its applications as `--app` values."""
@@ -263,7 +286,6 @@ class _EnvironmentRun:
             run.cluster = replace(facts, environment=self.name, declared=True)
             run.profile = msgspec.convert(profile_header(settings.load_profile()), model.Profile)
             run.matrix = replace(estimates.matrix, evaluated=False)
-            self._has_autoscaler = any(workload.autoscaler for workload in all_workloads(estimates.snapshot))
             apps = (
                 service.app for service in estimates.application.services.values() if not service.unsupported_reason
             )
@@ -290,79 +312,10 @@ class _EnvironmentRun:
         self._notes.append(text)
         _say(text)
 
-    def _drive_autoscalers(self, values: Mapping[str, Any]) -> None:
-        self._run_suites("the load test", {**values, "controls": AUTOSCALER_CONTROL}, ["elasticity"])
-        for remark in environment_gaps.shortened_windows(self.writer.run.loads):
-            self._note(remark)
-
-    def _prove(self, settings: Settings, scope: Scope) -> None:
-        """Run the faults of `prove`, and record their outcome. An untested required scenario prevents a pass."""
-        try:
-            plan_run = PlanRun(scope, settings, self.request.seconds, is_default_time=self.request.is_default_time)
-            code, reason = prove_runner.measure(plan_run, self.writer)
-        finally:
-            runner.clean_up(settings)
-        if code == EXIT_INTERRUPTED:
-            raise KeyboardInterrupt
-        self._outcomes.append((code, reason))
-        missing = environment_results.missing_scenarios(self.writer.run.plan or PlanResult(), scope.required)
-        self._outcomes += [(EXIT_NOTHING_EVALUATED, problem) for problem in missing]
-
-    def _run_suites(
-        self, title: str, values: Mapping[str, Any], layers: Sequence[str], folders: Sequence[Path] = ()
-    ) -> None:
-        """Run the built-in suites of `layers` and the tests in `folders` with pytest, and add the results to the run.
-
-        `title` names this step in messages. Raises `KeyboardInterrupt` if the session was interrupted.
-        """
-        with TemporaryDirectory() as directory:  # of the session's own report, only the histories are kept
-            arguments = options.to_arguments(**{**values, "run_dir": directory})
-            session = run_session.run([*arguments, "--capture=no"], layers, folders)
-            if session.writer is not None and self.writer.directory is not None:
-                for name in runs.sample_files(session.writer.run, Path(directory)):
-                    shutil.move(Path(directory, name), self.writer.directory / name)
-        if skipped := session.progress.skipped_tests:
-            self._note(f"These tests were skipped: {join_truncated(skipped)}.")
-        if session.writer is not None:
-            part = session.writer.run
-            self._add(part, title, environment_results.session_code(part, session.exit_code))
-        else:
-            self._outcomes.append((session.exit_code, f"{title} could not begin, for the reason given above"))
-        if session.exit_code == EXIT_INTERRUPTED:
-            raise KeyboardInterrupt
-
-    def _add(self, part: model.Run, title: str, code: int) -> None:
-        """Merge `part`, the run of the step named `title`, into the whole run, and record the step's exit code."""
-        run = self.writer.run
-        run.controls += part.controls
-        run.passed_tests += part.passed_tests
-        run.experiments += part.experiments
-        run.loads += part.loads
-        run.problems += part.problems
-        has_run = part.controls or part.passed_tests  # a failed test is recorded as a control
-        outcome = wording.headline(part).rstrip(".") if has_run else "none has run"
-        self._outcomes.append((code, f"{title}: {outcome}"))
-        self.writer.save()
-
-    def _add_gaps(self) -> None:
-        """Record the autoscalers and objectives that were not tested, and drop the load tests that did not apply.
-
-        An objective that could not be judged prevents a pass.
-        """
-        run = self.writer.run
-        for remark in environment_gaps.excused_objectives(run.experiments):
-            self._note(remark)
-        if unjudged := environment_gaps.unjudged_objectives(self.policy.objectives, run.experiments):
-            self._outcomes.append((EXIT_NOTHING_EVALUATED, "not every objective could be judged"))
-        gaps = [*environment_gaps.undriven_autoscalers(self._autoscalers, run.loads), *unjudged]
-        run.plan = replace(run.plan or PlanResult(), gaps=gaps)
-        run.loads = [load for load in run.loads if load.verdict is not model.Verdict.NOT_APPLICABLE]
-
     def _conclude(self, declared: Sequence[str]) -> int:
         """Finish the run and its reports, print the summary, and return the worst exit code of its steps."""
         run = self.writer.run
         if not self.request.only_suites:
-            self._add_gaps()
             environment_results.mark_untestable(run, self.request.size.untestable)
         code = worst_exit_code(code for code, _ in self._outcomes)
         reasons = "; ".join(reason for outcome_code, reason in self._outcomes if outcome_code)
@@ -379,6 +332,8 @@ class _EnvironmentRun:
         if found.to_fix:
             typer.echo("To accept a weakness for now, add it below `findings:` in the baseline:")
             typer.echo("\n".join(map(found.baseline_line, found.to_fix)))
+        if advice := exit_text.policy_advice(run):
+            typer.echo(advice)
         typer.echo(f"Report: {self.writer.report_path}")
         for error in self.writer.errors:
             print_stderr(f"ERROR: {error}")

@@ -15,8 +15,8 @@ from evenkeel.chaos.load.judge import record_of
 from evenkeel.chaos.replay import replay, run_of
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.result_text import verdict_text
+from evenkeel.cli import exit_text
 from evenkeel.cli.output import exit_on_error, print_result, print_stderr, wrap_to_terminal
-from evenkeel.cli.prove_runner import exit_status
 from evenkeel.report import runs, services, weaknesses
 from evenkeel.report.terminal.measurements import describe_prometheus
 from evenkeel.report.wording import printable
@@ -78,7 +78,7 @@ def _exit_status(run: Run) -> tuple[int, str]:
     verdict.summarize(faults, 0)
     outcomes = [(faults.summary.exit_code or 0, services.exit_reason(faults.services) or "; ".join(run.problems))]
     if run.plan is not None:
-        outcomes.insert(0, exit_status(run.plan, run.experiments, run.problems, named=False))
+        outcomes.insert(0, (faults.summary.exit_code or 0, exit_text.reason(faults)))
     if run.state is not State.FINISHED:
         outcomes.insert(0, (verdict.EXIT_NOTHING_EVALUATED, "the run did not come to its end"))
     elif not any(result.verdict in (Verdict.PASS, Verdict.WAIVED) for result in faults.experiments):

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+import dataclasses
+from collections.abc import Mapping, Sequence
 from contextlib import nullcontext
 from pathlib import Path
 from typing import Annotated, Any
@@ -10,17 +11,19 @@ from typing import Annotated, Any
 import typer
 
 from evenkeel.audit import suites
-from evenkeel.base.result.verdict import EXIT_FAILED
+from evenkeel.base.profile import ProfileError
+from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_NOTHING_EVALUATED
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli import audit_output, environments, options
-from evenkeel.cli.disruption import to_seconds
+from evenkeel.cli.disruption import build_settings, experiment_session, to_seconds
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
 from evenkeel.cli.prove import NAMESPACE_TIME
 from evenkeel.cli.report_paths import run_directory
 from evenkeel.kube import clusters
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.provider import ProviderUnavailableError
-lazy from evenkeel.cli import run_session
+lazy from evenkeel.chaos.context import night as nights
+lazy from evenkeel.cli import exit_text, run_session
 
 app = typer.Typer()
 
@@ -53,13 +56,14 @@ def run(
     keep: Annotated[bool, typer.Option("--keep", help="Keep the cluster running if this command started it.")] = False,
     show_all: options.ShowAll = False,
     run_dir: options.RunDir = None,
+    scenarios: options.Scenarios = None,
     time_limit: Annotated[
         str,
         typer.Option(
             "--time",
             metavar="DURATION",
-            help=f"With --environment, the time for faults beyond one node and one control-plane node; "
-            f"default: {NAMESPACE_TIME}, and the run does not pass if that is too short.",
+            help=f"The time for the planned faults; default: `night.time` in the policy. Without either, they get "
+            f"{NAMESPACE_TIME}, and the run does not pass if that is too short.",
         ),
     ] = "",
     control_planes: Annotated[
@@ -68,15 +72,16 @@ def run(
     workers: Annotated[int, typer.Option(metavar="N", help="With --environment, the workers: 1 to 3.")] = 3,
     dry_run: Annotated[
         bool,
-        typer.Option(
-            "--dry-run", help="With --environment, only check the input and this machine, and print the plan."
-        ),
+        typer.Option("--dry-run", help="Only check the input, and print the plan of the faults."),
     ] = False,
     *,
     reader: environments.EnvironmentReader,
     suite_values: dict[str, Any],
 ) -> None:
-    """Run the whole suite on a cluster: the audit and, if permitted, faults and load tests.
+    """Run a whole night on a cluster: controls and, if permitted, load tests, planned faults and your tests.
+
+    It tests -n NAMESPACE, or `night.namespaces` of evenkeel.yaml. With --app or --controls, it runs the built-in
+    faults and load tests instead.
 
     With --conformance, it runs only the HA core, and says whether the cluster conforms.
 
@@ -101,6 +106,11 @@ def run(
         del suite_values["app"]  # the default, which means that the core installs its own
     if only_suites and not (reader.environment and custom_suites):
         exit_with_error("--only-suites needs --environment NAME, and the tests as --suites PATH")
+    if time_limit:
+        to_seconds(time_limit, "--time")
+    chosen = {"time": time_limit, "scenarios": options.split_list(scenarios, "--scenario") if scenarios else []}
+    overrides: dict[str, Any] = {key: value for key, value in chosen.items() if value}
+    values = suite_values | {"cluster": cluster, "context": context, "namespace": namespace, "conformance": conformance}
     if reader.environment:
         from evenkeel.cli import environment_run
         from evenkeel.kube.clusters.kind.size import Size
@@ -108,12 +118,13 @@ def run(
         with exit_on_error(ValueError):
             size = Size(control_planes, workers)
         _check_for_environment(cluster, cluster_args, allowed=suite_values["allow_disruption"] or dry_run)
+        with exit_on_error(ProfileError):
+            of_policy = nights.of_policy(nights.trusted_policy(values.get))
+        tests = [*(() if only_suites else of_policy.tests), *(custom_suites or ())]
         request = environment_run.Request(
             reader=reader,
-            values=suite_values,
-            seconds=to_seconds(time_limit or NAMESPACE_TIME, "--time"),
-            is_default_time=not time_limit,
-            custom_suites=custom_suites or (),
+            values=suite_values | {"policy": of_policy.policy},
+            night=dataclasses.replace(of_policy, tests=tests, **overrides),
             size=size,
             dry_run=dry_run,
             only_suites=only_suites,
@@ -123,17 +134,33 @@ def run(
             run_dir=run_dir,
         )
         raise typer.Exit(environment_run.execute(request))
-    if reader.has_options or time_limit or dry_run or (control_planes, workers) != (3, 3):
-        exit_with_error("--time, --dry-run, and the options for nodes and for rendering need --environment NAME")
-    with exit_on_error(ValueError):
+    if reader.has_options or (control_planes, workers) != (3, 3):
+        exit_with_error("the options for nodes and for rendering need --environment NAME")
+    night = None
+    with exit_on_error(ValueError, ProfileError):
         cluster = clusters.select(cluster, kubeconfig, context, fallback="lab")
+        if suite_values["allow_disruption"] or dry_run:
+            night = nights.choose(
+                values.get, names_application=values.get("app", options.REFERENCE_APP) != options.REFERENCE_APP
+            )
+    if night is not None:
+        night = dataclasses.replace(night, tests=[*night.tests, *(custom_suites or ())], **overrides)
+        suite_values["policy"], custom_suites = night.policy, list(night.tests)
+        del suite_values["app"]
+        if dry_run:
+            raise typer.Exit(_preview(night, values | suite_values | {"kubeconfig": kubeconfig}))
+    elif overrides or dry_run:
+        exit_with_error(
+            "--scenario, --time and --dry-run are for a night: give -n NAMESPACE or `night.namespaces`, "
+            "and --allow-disruption or --dry-run, without --app, --controls and --conformance"
+        )
     provider = clusters.provider(cluster)
     suite_args = [*options.to_arguments(cluster=cluster, **suite_values), *cluster_args]
     lifecycle = provider.provision(timings, keep, print_stderr) if provider.provision is not None else nullcontext("")
     try:
         with interrupt.graceful_shutdown(), lifecycle as active_timings:
             suite_args += options.to_arguments(timings=active_timings, run_dir=run_directory(run_dir))
-            code = _run_suites(suite_args, custom_suites or (), show_all=show_all)
+            code = _run_suites(suite_args, custom_suites or (), night, show_all=show_all)
     except ProviderUnavailableError as error:
         exit_with_error(error)
     except ClusterError as error:
@@ -151,12 +178,31 @@ def _check_for_environment(cluster: str, cluster_args: Sequence[str], *, allowed
         exit_with_error("--environment runs the application and disrupts it; permit that with --allow-disruption")
 
 
-def _run_suites(suite_args: Sequence[str], custom_suites: Sequence[Path] = (), *, show_all: bool = False) -> int:
+def _preview(night: nights.Night, values: Mapping[str, Any]) -> int:
+    """Print the plan of a night's faults, and return the exit code."""
+    from evenkeel.chaos.context.settings import option_names
+    from evenkeel.chaos.prove.plan.scope import Scope, with_widest_access
+    from evenkeel.chaos.prove.run.plan_run import PlanRun
+    from evenkeel.cli import prove_runner
+
+    given = {name: values[name] for name in values.keys() & option_names()} | {"allow_disruption": False}
+    settings = build_settings(**given, dependencies_file=values["dependencies"])
+    scope = Scope(namespaces=night.namespaces, columns=night.scenarios)
+    with experiment_session(settings, allowed=False):
+        seconds = to_seconds(night.time or NAMESPACE_TIME, "--time")
+        plan_run = PlanRun(scope, with_widest_access(settings, scope), seconds, is_default_time=not night.time)
+        typer.echo("A night also runs the controls, the load tests of the autoscalers, and your tests.")
+        return prove_runner.preview(plan_run)
+
+
+def _run_suites(
+    suite_args: Sequence[str], custom_suites: Sequence[Path], night: nights.Night | None, *, show_all: bool
+) -> int:
     """Run pytest on the suites, print the summary, and return its exit code."""
     # The core names the faults that it may not inject.
     has_faults = "--allow-disruption" in suite_args or "--conformance" in suite_args
-    disruptive_suites = suites.DISRUPTIVE_SUITES if has_faults else ()
-    session = run_session.run(suite_args, (*suites.READ_ONLY_SUITES, *disruptive_suites), custom_suites)
+    disruptive_suites = suites.NIGHT_SUITES if night else suites.DISRUPTIVE_SUITES if has_faults else ()
+    session = run_session.run(suite_args, (*suites.READ_ONLY_SUITES, *disruptive_suites), custom_suites, night=night)
     progress, writer = session.progress, session.writer
     if writer is not None:
         summary = audit_output.summary([writer.run], show_all=show_all, all_command="The report")
@@ -164,6 +210,8 @@ def _run_suites(suite_args: Sequence[str], custom_suites: Sequence[Path] = (), *
         typer.echo(f"{separator}{summary} Report: {writer.report_path}")
         for error in (*writer.run.problems, *writer.errors):
             print_stderr(f"ERROR: {error}")
+        if night is not None and session.exit_code == EXIT_NOTHING_EVALUATED:
+            typer.echo(exit_text.next_step(writer.run))
     if progress.interruption:
         print_stderr(f"{progress.interruption}; the report has what was evaluated until then")
     return session.exit_code

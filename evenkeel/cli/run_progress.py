@@ -15,7 +15,7 @@ from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.verdict import merge
 from evenkeel.base.wording import without_ci_commands
 from evenkeel.cli.suite_runner import SessionWatcher
-from evenkeel.report import wording
+from evenkeel.report import failed_tests, wording
 from evenkeel.report.recorder import MEASUREMENT_PROPERTIES
 from evenkeel.report.stash import PREVIEW_KEY
 from evenkeel.report.terminal.conformance import wrap
@@ -31,8 +31,8 @@ class Progress(SessionWatcher):
     def __init__(self, stream: TextIO) -> None:
         self.stream = stream
         self.has_printed = False
-        self.skipped_tests: list[str] = []  # other than controls, which have a verdict
-        self._test = ""
+        self._test = ""  # the running test, if it is the user's and no control
+        self._outcome = Verdict.PASS
         self._audited: Counter[str] = Counter()  # the verdicts of the read-only controls, until they are printed
         self._is_disrupting = False
         self._seconds = 0.0
@@ -48,8 +48,9 @@ class Progress(SessionWatcher):
         """Announce a control that may take minutes, and before the first one the result of the audit."""
         control = get_control(getattr(item, "function", None))
         self._seconds = 0.0
-        self._test = item.name if control is None else ""
-        if control is None or control.layer not in _DISRUPTIVE_LAYERS:
+        self._test = item.name if control is None and not failed_tests.is_built_in(item) else ""
+        self._outcome = Verdict.PASS
+        if control is not None and control.layer not in _DISRUPTIVE_LAYERS:
             return
         if not self._is_disrupting and self._audited:
             verdict = merge(map(Verdict, self._audited))
@@ -57,19 +58,21 @@ class Progress(SessionWatcher):
             label = Verdict.PASS if verdict in (Verdict.ADVICE, Verdict.WAIVED) else verdict
             self._print(label, f"Audit of {wording.count(self._audited.total(), 'control')}: {failed}")
         self._is_disrupting = True
-        if self.stream.isatty():
-            self._write(self._line("…", f"{control.id} {control.title}"))
+        if self.stream.isatty() and (control or self._test):
+            self._write(self._line("…", f"{control.id} {control.title}" if control else self._test))
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         """Print the verdict of a control that measured something. The summary has the others.
 
-        It also records skipped tests, and counts the verdicts of the read-only controls for the line on the audit.
+        It also prints the outcome of the user's tests, and counts the verdicts of the read-only controls.
         """
         self._seconds += report.duration
-        if report.skipped and self._test and not hasattr(report, "wasxfail"):
-            self.skipped_tests.append(self._test)
+        if not report.passed:
+            self._outcome = Verdict.FAIL if report.failed else Verdict.NOT_APPLICABLE
         if report.when != "teardown":
             return
+        if self._test:
+            self._print(self._outcome, self._test, f" ({self._seconds:.0f} s)")
         properties = dict(report.user_properties)
         control = properties.get(CONTROL_PROPERTY)
         if not isinstance(control, dict):

@@ -12,10 +12,12 @@ from pathlib import Path
 import pytest
 
 from evenkeel import plugin
+from evenkeel.chaos.context.night import NIGHT_KEY, Night
 from evenkeel.cli import suite_runner
 from evenkeel.cli.custom_suites import CustomSuitesCheck
 from evenkeel.cli.run_progress import Progress
 from evenkeel.report import recorder
+from evenkeel.report.stash import WRITER_KEY
 from evenkeel.report.writer import RunWriter
 
 
@@ -28,7 +30,29 @@ class Session:
     writer: RunWriter | None
 
 
-def run(suite_args: Sequence[str], layers: Sequence[str], custom_suites: Sequence[Path] = ()) -> Session:
+@dataclass(eq=False)
+class _Supplier:
+    """A pytest plugin that hands the session its night, and the run that it continues."""
+
+    night: Night | None
+    writer: RunWriter | None
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_configure(self, config: pytest.Config) -> None:
+        if self.night is not None:
+            config.stash[NIGHT_KEY] = self.night
+        if self.writer is not None:
+            config.stash[WRITER_KEY] = self.writer
+
+
+def run(
+    suite_args: Sequence[str],
+    layers: Sequence[str],
+    custom_suites: Sequence[Path] = (),
+    *,
+    night: Night | None = None,
+    continued: RunWriter | None = None,
+) -> Session:
     """Run pytest on the built-in suites of these layers, and on the user's directories."""
     progress = Progress(sys.stdout)
     folders = [str(folder.absolute()) for folder in custom_suites]
@@ -39,8 +63,9 @@ def run(suite_args: Sequence[str], layers: Sequence[str], custom_suites: Sequenc
         *(f"-p{part}" for part in plugin.PARTS),
         *suite_args,
     ]
+    plugins = [CustomSuitesCheck(custom_suites), _Supplier(night, continued)]
     with redirect_stdout(StringIO()) as of_pytest:
-        code = suite_runner.run_suites(progress, arguments, (*layers, *folders), [CustomSuitesCheck(custom_suites)])
+        code = suite_runner.run_suites(progress, arguments, (*layers, *folders), plugins)
     if code == pytest.ExitCode.INTERNAL_ERROR:
         sys.stderr.write(of_pytest.getvalue())
     recorded = recorder.get_recorder(progress.config) if progress.config is not None else None

@@ -75,6 +75,15 @@ def describe_error(error: BaseException, file: Path) -> tuple[str, int | None]:
     return f"{type(error).__name__}: {text}" if text else type(error).__name__, line
 
 
+def skip_reason(report: pytest.TestReport) -> str:
+    """Return what may be shown of why a test was skipped, or was expected to fail."""
+    if hasattr(report, "wasxfail"):
+        reason = f"failed as expected: {report.wasxfail}".removesuffix(": ")
+    else:
+        reason = report.longrepr[2].removeprefix("Skipped: ") if isinstance(report.longrepr, tuple) else "skipped"
+    return shorten(redact.text(reason), MAX_MESSAGE_LENGTH, placeholder=" …")
+
+
 def failed_control(name: str, phase: str, cause: str, file: str = "", line: int | None = None) -> Control:
     """Return the control for the test or file `name`, which failed in pytest's `phase`."""
     what = _FAILURE_BY_PHASE.get(phase, "failed")

@@ -35,10 +35,19 @@ from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.result.verdict import decide, summarize
 from evenkeel.base.wording import relative_path
 from evenkeel.report import failed_tests, origin, runs
-from evenkeel.report.stash import CONFORMANCE_KEY, COVERAGE_KEY, HEADER_KEY, MATRIX_KEY, ORIGIN_KEY
+from evenkeel.report.stash import (
+    CONFORMANCE_KEY,
+    COVERAGE_KEY,
+    HEADER_KEY,
+    MATRIX_KEY,
+    ORIGIN_KEY,
+    PLAN_KEY,
+    WRITER_KEY,
+)
 from evenkeel.report.writer import RunHeader, RunWriter
 
 CONTROL_PROPERTY = "evenkeel.control"
+PLANNED_FAILURE = ("evenkeel.planned", "fail")  # of a test whose failure the run's plan has
 MEASUREMENT_PROPERTIES: dict[str, type[Experiment] | type[Load]] = {
     "evenkeel.experiment": Experiment,
     "evenkeel.load": Load,
@@ -71,6 +80,9 @@ def start(config: pytest.Config) -> None:
     Raises:
         pytest.UsageError: The run directory is not writable, or `--since` names no run.
     """
+    if WRITER_KEY in config.stash:
+        config.pluginmanager.register(Recorder(config, config.stash[WRITER_KEY]), PLUGIN_NAME)
+        return
     is_xdist_worker = hasattr(config, "workerinput")  # it sees only a part of the run
     directory = None if is_xdist_worker else config.getoption("evenkeel_run_dir", default=None)
     since = config.getoption("evenkeel_since", default=None)
@@ -126,9 +138,12 @@ class Recorder:
         self.run = writer.run
         self.run.timings = str(config.getoption("evenkeel_timings", default=None) or "")
         self.run.strict = bool(config.getoption("evenkeel_strict_verdicts", default=False))
-        self.controls: dict[str, Control] = {}  # by the test's name; a placeholder until it is evaluated
+        self.is_continued = WRITER_KEY in config.stash
+        # By the test's name; a placeholder until it is evaluated.
+        self.controls = {control.id: control for control in self.run.controls}
         self.failures: dict[str, Control] = {}  # by the test's name
         self.passed_tests: list[str] = []
+        self.skipped_tests: dict[str, str] = {}
         self.interrupted = False
         self.measurements: dict[tuple[str, ...], Experiment | Load] = {}  # each once, even if tests share it
         self.collected = False  # whether pytest has collected the tests
@@ -154,7 +169,7 @@ class Recorder:
                     "reason_code": ReasonCode.NOT_REACHED,
                 }
                 self.controls[failed_tests.name_of(item)] = msgspec.convert(planned, Control)
-        self._save()
+        self.save()
         self.writer.mark_as_latest()
 
     @pytest.hookimpl(wrapper=True)
@@ -196,6 +211,8 @@ class Recorder:
 
         That verdict is `fail`, or in a strict run `unknown` if the test ended deliberately with `pytest.fail`.
         """
+        if report.when == "call" and PLANNED_FAILURE in report.user_properties:
+            return True
         verdicts = [
             cast(Any, value).get("verdict") for name, value in report.user_properties if name == CONTROL_PROPERTY
         ]
@@ -213,13 +230,15 @@ class Recorder:
             self._add_failure(report)
         elif report.passed and report.when == "call" and not test.get("built_in"):
             self.passed_tests.append(test["name"])
+        elif report.skipped and not test.get("built_in") and test["name"] not in self.controls:
+            self.skipped_tests[test["name"]] = failed_tests.skip_reason(report)
         if report.when != "teardown":
             return
         for name, value in report.user_properties:
             if name == CONTROL_PROPERTY:
                 self.controls[test["name"]] = self._convert_result(value, Control)
         self._add_measurements(test["name"], report.user_properties)
-        self._save()
+        self.save()
 
     def _add_measurements(self, test: str, properties: Iterable[tuple[str, object]]) -> None:
         """Record the experiments and load tests of a test. If its control is waived, so are their failures."""
@@ -240,7 +259,8 @@ class Recorder:
         stopped with a usage error before its tests were collected is discarded.
         """
         if not self.collected and session.exitstatus == pytest.ExitCode.USAGE_ERROR:
-            self.writer.discard()
+            if not self.is_continued:
+                self.writer.discard()
             return
         has_unevaluated = any(control.reason_code is ReasonCode.NOT_REACHED for control in self.controls.values())
         aborted = self.interrupted or session.exitstatus in (
@@ -256,6 +276,8 @@ class Recorder:
         self.assemble()
         self.run.state = state
         session.exitstatus = decide(self.run, int(session.exitstatus)).exit_code or pytest.ExitCode.OK
+        if self.is_continued:
+            return
         try:
             self.writer.finish(state, int(session.exitstatus))
         except OSError as error:
@@ -279,7 +301,7 @@ class Recorder:
         for error in self.writer.errors:
             terminalreporter.write_line(f"ERROR: {error}", red=True)
 
-    def _save(self) -> None:
+    def save(self) -> None:
         """Write the results so far. A full disk does not end the run, whose results can still be printed."""
         if self.writer.directory is not None:
             self.assemble()
@@ -290,11 +312,17 @@ class Recorder:
         """Update `run` with the results collected so far."""
         self.run.controls = [*self.controls.values(), *self.failures.values()]
         self.run.passed_tests = [name for name in self.passed_tests if name not in self.failures]
+        self.run.skipped_tests = {name: why for name, why in self.skipped_tests.items() if name not in self.failures}
         self.run.experiments = self.experiments
         self.run.loads = [result for result in self.measurements.values() if isinstance(result, Load)]
         self.run.matrix = self.config.stash.get(MATRIX_KEY, None)
         self.run.coverage = self.config.stash.get(COVERAGE_KEY, None)
+        cluster = self.run.cluster
         self.writer.set_header(self.config.stash.get(HEADER_KEY, RunHeader()))
+        if self.is_continued:
+            self.run.cluster = cluster
+        if add_plan := self.config.stash.get(PLAN_KEY, None):
+            add_plan(self.run)
         if assess := self.config.stash.get(CONFORMANCE_KEY, None):
             self.run.conformance = assess(self.run)
         summarize(self.run)

@@ -21,7 +21,7 @@ from evenkeel.base.result.verdict import decide
 from evenkeel.chaos import installer
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.cli import environment_run
-from evenkeel.cli.environment_results import complete, session_code
+from evenkeel.cli.environment_results import complete, has_own_result
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.kind import prometheus, startup
 from evenkeel.kube.clusters.kind.startup import Cause
@@ -177,13 +177,10 @@ def test_a_failed_installer_gives_an_obstacle_without_secrets(tmp_path: Path, er
     assert "hunter2" not in str(obstacle)
 
 
-@pytest.mark.parametrize(
-    ("verdicts", "given", "code"),
-    [([Verdict.NOT_APPLICABLE], 5, 0), ([Verdict.UNKNOWN], 0, 5), ([Verdict.FAIL], 1, 1), ([], 0, 5)],
-)
-def test_tests_that_are_unknown_or_all_skipped_do_not_pass(verdicts: list[Verdict], given: int, code: int) -> None:
-    controls = [model.Control(id="ELA-13", title="", verdict=verdict) for verdict in verdicts]
-    assert session_code(model.Run(id="", started=model.timestamp(), controls=controls), given) == code
+@pytest.mark.parametrize(("verdicts", "has_result"), [([Verdict.PASS], True), ([Verdict.UNKNOWN], False), ([], False)])
+def test_tests_that_are_unknown_or_all_skipped_do_not_pass(verdicts: list[Verdict], has_result: bool) -> None:
+    controls = [model.Control(id="APP-900", title="", verdict=verdict) for verdict in verdicts]
+    assert has_own_result(model.Run(id="", started=model.timestamp(), controls=controls)) == has_result
 
 
 @pytest.mark.parametrize("is_installed", [True, False])

@@ -10,6 +10,7 @@ from msgspec import Struct
 
 from evenkeel.base.profile import baseline
 from evenkeel.base.profile.fields import Profile
+from evenkeel.base.profile.section import matches_any_glob
 from evenkeel.base.profile.waivers import Waiver
 from evenkeel.base.result.baseline_line import baseline_line as baseline_line
 from evenkeel.base.result.plan import Weakness, WeaknessKind
@@ -56,3 +57,13 @@ def accepted_by(
 ) -> str:
     """Return what accepts one weakness, as `Acceptance` does. Raises `ProfileError`."""
     return Acceptance.of(profile, today, environment).of_weakness(weakness, labels)
+
+
+def accepts_untested(profile: Profile, test: object) -> bool:
+    """Return whether `accept_untested` names one test, such as "shop/web dns", and not only its service."""
+    return matches_any_glob(str(test), tuple(entry for entry in profile.accept_untested if " " in entry))
+
+
+def autoscaler_test(workload: str) -> str:
+    """Return the name under which `accept_untested` accepts the load test of a workload, given as NAMESPACE/NAME."""
+    return f"{workload} autoscaler"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Annotated
 
 from msgspec import Meta
@@ -10,6 +11,7 @@ from evenkeel.base.profile.section import Section
 from evenkeel.base.timing.durations import parse_duration
 
 Name = Annotated[str, Meta(pattern=r"^[a-z0-9][a-z0-9-]*\Z")]
+Paths = tuple[Annotated[str, Meta(min_length=1)], ...]
 
 
 class Night(Section, frozen=True):
@@ -21,9 +23,20 @@ class Night(Section, frozen=True):
     """The scenarios of the planned faults, as for `--scenario`. The default is all that need no further consent."""
     time: str = ""
     """The time for the planned faults, such as 45m, as for `--time`."""
-    tests: tuple[Annotated[str, Meta(min_length=1)], ...] = ()
-    """Files and directories with your own pytest tests, relative to the policy."""
+    tests: Paths | Mapping[Name, Paths] = ()
+    """Files and directories with your own pytest tests, relative to the policy. They are listed by namespace, or else
+    belong to the part of the first one."""
+    cluster_controls: bool = False
+    """Whether to add the controls about the cluster itself, such as etcd's quorum."""
 
     def __post_init__(self) -> None:
         if self.time:
             parse_duration(self.time)
+        if isinstance(self.tests, Mapping) and (others := sorted(self.tests.keys() - set(self.namespaces))):
+            raise ValueError(f"tests names the namespace {others[0]}; add it to `namespaces`")
+
+    def tests_of(self, namespace: str = "") -> list[str]:
+        """Return the tests of one namespace's part, or all of them."""
+        first = self.namespaces[0] if self.namespaces else namespace
+        by_namespace = self.tests if isinstance(self.tests, Mapping) else {first: self.tests}
+        return [path for name, paths in by_namespace.items() if namespace in ("", name) for path in paths]

@@ -7,6 +7,8 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from evenkeel.base.inputs import work_tree
 from evenkeel.base.profile.fields import Probe, Profile, Secret
 from evenkeel.base.profile.reading import load
@@ -14,7 +16,8 @@ from evenkeel.base.profile.section import ProfileError
 from evenkeel.base.wording import relative_path
 
 FILE_NAME = "evenkeel.yaml"
-_PRIVILEGED_KEYS = ("disruption", "nodes", "probe_pods", "addresses", "traffic", "journeys", "prometheus", "grafana")
+_USED_BY_AUDITS = ("nodes", "prometheus", "grafana")
+_PRIVILEGED_KEYS = ("disruption", "night", "probe_pods", "addresses", "traffic", "journeys", *_USED_BY_AUDITS)
 """The sections that permit disruption, run programs or send credentials."""
 
 
@@ -73,6 +76,21 @@ def find_for_cluster(option: str | Path | None, paths: Sequence[Path] = ()) -> P
                 f"if you trust the file, name it with --policy {path}"
             )
     return path
+
+
+def in_working_directory() -> str:
+    """Return the policy that a night trusts without `--policy`, as pytest trusts a conftest.py; empty without one."""
+    return FILE_NAME if Path(FILE_NAME).is_file() else ""
+
+
+def without_trust(profile: Profile) -> tuple[Profile, list[str]]:
+    """Return a policy that was only found as a read-only command may use it, and the keys that it has lost.
+
+    Such a command never uses the other privileged keys.
+    """
+    built_in = load(profile.extends or "")
+    lost = [key for key in _privileged_keys(profile) if key in _USED_BY_AUDITS]
+    return replace(profile, **{key: getattr(built_in, key) for key in lost}), lost
 
 
 def _privileged_keys(profile: Profile) -> Iterator[str]:

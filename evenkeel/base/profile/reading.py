@@ -109,7 +109,6 @@ def _with_source(profile: Profile, policy: Path, source: Source) -> Profile:
         waivers=waivers,
         baseline=profile.baseline and str(policy.parent / baseline),
         traffic=replace(profile.traffic, locustfile=locustfile),
-        night=replace(profile.night, tests=tuple(str(policy.parent / path) for path in profile.night.tests)),
         journeys=tuple(_located_journeys(profile, policy, source)),
     )
 

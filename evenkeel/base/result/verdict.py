@@ -10,9 +10,18 @@ from collections.abc import Iterable
 
 from evenkeel.base.result.conformance import Result
 from evenkeel.base.result.matrix import MATRIX_CONTROL
-from evenkeel.base.result.model import EnvironmentResult, Run, State, Summary, Verdict, VerdictCounts
+from evenkeel.base.result.model import (
+    TESTS_LAYER,
+    EnvironmentResult,
+    Experiment,
+    Run,
+    State,
+    Summary,
+    Verdict,
+    VerdictCounts,
+)
 from evenkeel.base.result.reasons import ReasonCode
-from evenkeel.base.result.services import ServiceResult, best_by_name, missing
+from evenkeel.base.result.services import Evidence, ServiceResult, best_by_name, missing
 
 # The exit codes are the same as pytest's.
 EXIT_FAILED = 1
@@ -103,10 +112,11 @@ def summarize(run: Run, status: int | None = None) -> None:
 
 def _verdict(run: Run) -> Verdict:
     """Return the worst verdict. A run passes only if it finished, read all input and evaluated something."""
-    verdicts = {control.verdict for control in run.controls} | {experiment.verdict for experiment in run.experiments}
+    verdicts = {control.verdict for control in run.controls} | {fault.verdict for fault in deciding_faults(run)}
+    verdicts |= {Verdict.PASS} if run.passed_tests else set()
     if run.plan is not None:
         verdicts |= {tested.verdict for tested in run.plan.tested}
-    covered = (run.coverage is None or run.coverage.complete) and (run.plan is None or run.plan.complete)
+    covered = (run.coverage is None or run.coverage.complete) and not _has_plan_gap(run)
     if run.state is not State.FINISHED or run.problems or not covered or missing(_services(run)) or _is_incomplete(run):
         verdicts.add(Verdict.UNKNOWN)
     if verdicts & {Verdict.PASS, Verdict.ADVICE}:  # neither advice nor a waiver keeps such a run from passing
@@ -120,7 +130,11 @@ def _exit_code(run: Run, verdicts: Iterable[Verdict]) -> int:
         verdicts,
         if_unknown=EXIT_FAILED if run.strict and _has_unknowns(run) else 0,
         evaluated=not (
-            is_unrendered or _evaluated_nothing(run) or _has_inconclusive_faults(run) or _is_incomplete(run)
+            is_unrendered
+            or _evaluated_nothing(run)
+            or _has_inconclusive_faults(run)
+            or _is_incomplete(run)
+            or _has_plan_gap(run)
         ),
         interrupted=run.state is State.INTERRUPTED,
         # In a run of `prove`, which has a plan, problems are warnings about the cluster and not bad input.
@@ -132,8 +146,28 @@ def _is_incomplete(run: Run) -> bool:
     return run.conformance is not None and run.conformance.result is not Result.CONFORMANT
 
 
+def _has_plan_gap(run: Run) -> bool:
+    """Return whether the plan has left out or left open something that it should have tested, or has tested nothing."""
+    if (plan := run.plan) is None:
+        return False
+    has_doubt = any(tested.verdict is Verdict.UNKNOWN for tested in plan.tested)
+    is_idle = not plan.tested and bool(plan.untested or not (run.controls or run.passed_tests))
+    return not plan.complete or has_doubt or is_idle or bool(plan.gaps or run.problems)
+
+
+def deciding_faults(run: Run) -> list[Experiment]:
+    """Return the faults that count for the run. A user's test has pytest's verdict, unless its fault itself failed."""
+    own = {*run.passed_tests, *run.skipped_tests}
+    own |= {control.id for control in run.controls if control.layer == TESTS_LAYER}
+    return [fault for fault in run.experiments if fault.test not in own or fault.verdict is Verdict.FAIL]
+
+
 def _services(run: Run) -> list[ServiceResult]:
-    parts = [experiment.services for experiment in run.experiments] + ([run.plan.services] if run.plan else [])
+    faults = [(fault, fault.test in run.passed_tests or fault.test in run.skipped_tests) for fault in run.experiments]
+    parts = [
+        [service for service in fault.services if not is_own or service.evidence is Evidence.TESTED]
+        for fault, is_own in faults
+    ] + ([run.plan.services] if run.plan else [])
     return best_by_name(service for part in parts for service in part)
 
 
@@ -142,7 +176,7 @@ def _has_inconclusive_faults(run: Run) -> bool:
 
     Those that need access beyond the run's namespace are left out, because they were never expected to have a verdict.
     """
-    verdicts = [fault.verdict for fault in run.experiments if fault.reason_code is not ReasonCode.NEEDS_CLUSTER]
+    verdicts = [fault.verdict for fault in deciding_faults(run) if fault.reason_code is not ReasonCode.NEEDS_CLUSTER]
     verdicts += [load.verdict for load in run.loads if load.reason_code is not ReasonCode.NEEDS_CLUSTER]
     return Verdict.UNKNOWN in verdicts or bool(missing(_services(run)))
 
@@ -157,4 +191,6 @@ def _evaluated_nothing(run: Run) -> bool:
     is_about_services = run.coverage is not None or any(control.id == MATRIX_CONTROL for control in run.controls)
     if is_about_services and run.matrix is not None and not run.matrix.has_evaluated_service:
         return True
-    return bool(run.controls) and all(control.verdict is Verdict.NOT_APPLICABLE for control in run.controls)
+    has_other_tests = run.passed_tests or (run.plan is not None and run.plan.tested)
+    verdicts = {control.verdict for control in run.controls}
+    return verdicts == {Verdict.NOT_APPLICABLE} and not has_other_tests

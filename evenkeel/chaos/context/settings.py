@@ -90,7 +90,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
             cluster=reference["provider"],
             kubeconfig=reference.get("kubeconfig", ""),
             context=reference.get("context", ""),
-            namespace=cluster.confined_to,
+            namespace=cluster.confined_to or self.namespace,
         )
 
     @property

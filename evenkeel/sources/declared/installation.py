@@ -172,15 +172,19 @@ def plan(declaration: Declaration, name: str, in_scope: Callable[[str], bool] = 
     return Installation(declaration, prerequisites, steps, namespaces)
 
 
-def autoscalers(planned: Installation, name: str) -> list[Document]:
-    """Return the autoscalers of an environment, also those that its settings for kind leave out.
+def autoscaled(planned: Installation, name: str) -> list[str]:
+    """Return NAMESPACE/NAME of the workloads that have an autoscaler, also one that the settings for kind leave out.
 
     It raises like `plan`.
     """
     documents = [document for step in planned.steps for document in step.documents]
     if not planned.declaration.environments[name].sources[0].dump:
         documents += rendering.documents(planned.declaration, name).documents
-    return [document for document in documents if document.kind in AUTOSCALER_KINDS]
+    return [
+        f"{document.namespace or DEFAULT_NAMESPACE}/{text(document.content, 'spec.scaleTargetRef.name')}"
+        for document in documents
+        if document.kind in AUTOSCALER_KINDS
+    ]
 
 
 def undeclared_services(declaration: Declaration, services: Collection[str]) -> list[str]:

@@ -15,7 +15,7 @@ from evenkeel.chaos.prove.plan import experiments, planner, scope
 from evenkeel.chaos.prove.plan.model import hits_nodes
 from evenkeel.chaos.prove.run.plan_run import PlanRun
 from evenkeel.cli import prove
-from evenkeel.cli.prove_runner import untested_reason
+from evenkeel.cli.exit_text import untested_reason
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from tests.chaos.fake_api import PODS
 from tests.model.impact.clusters import SLEEPS, node, snapshot
@@ -135,7 +135,7 @@ def test_nodes_are_disrupted_only_on_request(namespace, monkeypatch, columns, po
     left_out = {untested.test.scenario for untested in plan.untested if untested.reason == scope.NODES_NOT_REQUESTED}
     assert left_out == (set() if drains else {Scenario.NODE, Scenario.DRAIN})
     on_nodes = [untested for untested in plan.untested if hits_nodes(untested.test.kind)]
-    assert not untested_reason(on_nodes, named=bool(columns))
+    assert not untested_reason(scope.Scope(columns=columns).counted(on_nodes))
 
 
 def test_a_dependency_in_another_namespace_is_never_hit(namespace):

@@ -21,15 +21,15 @@ from evenkeel.chaos.prove.plan.model import Plan, PlannedFault
 from evenkeel.chaos.prove.plan.scope import Scope
 from evenkeel.chaos.prove.run import health
 from evenkeel.chaos.prove.run.plan_run import PlanRun
-from evenkeel.cli import prove, prove_text
+from evenkeel.cli import exit_text, prove, prove_text
 from evenkeel.cli.output import wrap_to_terminal
-from evenkeel.cli.prove_runner import execute, exit_status
+from evenkeel.cli.prove_runner import execute
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.report import runs
 from evenkeel.report.plan import describe_weakness
 from tests.chaos.fake_api import FakeApi
 from tests.chaos.prove.applications import application, cell, service
-from tests.chaos.prove.trials import Failing, Rehearsal, concluded, requests, trial
+from tests.chaos.prove.trials import Failing, Rehearsal, concluded, finished_run, requests, trial
 from tests.model.impact.clusters import node, pods, snapshot, web
 from tests.report.measurements import ONE_THIRD, experiment, target
 
@@ -45,8 +45,8 @@ def findings_of(result: Experiment) -> Findings:
 
 
 def exit_code(findings: Findings, *untested: Untested, named: bool = False) -> int:
-    planned = findings.plan_result([*findings.unmeasured.values(), *untested])
-    return exit_status(planned, findings.experiments, named=named)[0]
+    counted = Scope(columns=["node"] if named else []).counted([*findings.unmeasured.values(), *untested])
+    return finished_run(findings, counted).summary.exit_code
 
 
 def plan_run_with(findings: Findings, directory: Path) -> Mock:
@@ -119,8 +119,11 @@ def test_a_fault_is_rolled_back_in_time_for_the_limit() -> None:
 def test_a_confirmed_estimate_over_its_limit_explains_the_exit_code() -> None:
     failed = experiment(target(50, 1 / 3, verdict=Verdict.FAIL), verdict=Verdict.FAIL)
     findings = findings_of(failed)
-    code, reason = exit_status(findings.plan_result([]), findings.experiments, named=True)
-    assert (code, reason) == (1, "power-cut: an outage was longer than the policy allows")
+    run = finished_run(findings, [])
+    assert (run.summary.exit_code, exit_text.reason(run)) == (
+        1,
+        "power-cut: an outage was longer than the policy allows",
+    )
 
 
 @pytest.mark.parametrize("planned", [NODE_FAILURE.tests, ()], ids=["planned", "bystander"])

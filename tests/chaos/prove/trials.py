@@ -13,7 +13,9 @@ from typing import Any, NamedTuple
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.model import Run, State, timestamp
 from evenkeel.base.result.plan import PlannedTest, Stage, Untested
+from evenkeel.base.result.verdict import summarize
 from evenkeel.chaos.checks.summary import Conclusion
 from evenkeel.chaos.clients.probes.probes import HANG_S
 from evenkeel.chaos.history.calls import Call, CallHistory
@@ -29,7 +31,6 @@ from evenkeel.chaos.prove.judge.trial import Requests, Trial
 from evenkeel.chaos.prove.plan.model import Application, FaultKind, PlannedFault, own_victim
 from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
 from evenkeel.chaos.result import FAIL, UNKNOWN, Result
-from evenkeel.cli.prove_runner import exit_status
 from tests.chaos.prove.applications import FAULTS
 from tests.report.measurements import experiment
 
@@ -183,7 +184,14 @@ class Rehearsal:
 
     @property
     def exit_code(self) -> int:
-        return exit_status(self.findings.plan_result(self.untested), self.findings.experiments, named=False)[0]
+        return finished_run(self.findings, self.untested).summary.exit_code
+
+
+def finished_run(findings: Findings, untested: list) -> Run:
+    planned = findings.plan_result(untested)
+    run = Run(id="", started=timestamp(), state=State.FINISHED, plan=planned, experiments=findings.experiments)
+    summarize(run, 0)
+    return run
 
 
 def interrupted(start: float, end: float) -> Requests:

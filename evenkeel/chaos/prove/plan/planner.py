@@ -12,7 +12,7 @@ from evenkeel.base.result.plan import Omission, PlannedTest, Stage, Tested, Unte
 from evenkeel.chaos.prove.plan import durations, grouping, measurable
 from evenkeel.chaos.prove.plan.model import Aim, Application, FaultKind, Lane, Plan, PlannedFault, ends_s, hits_nodes
 from evenkeel.chaos.prove.plan.urgency import urgency
-from evenkeel.chaos.prove.plan.victims import UnsupportedError, victims_for
+from evenkeel.chaos.prove.plan.victims import UnsupportedError, beyond_cluster, victims_for
 
 NO_TIME_REASON = "the fault would not end within --time"
 NO_DEFAULT_TIME_REASON = "the fault would not end within the default time; set --time to allow more, or to accept this"
@@ -134,6 +134,8 @@ def _options(
             untested.append(omitted)
         elif permitted := [victim for victim in victims if Aim.of(test, victim) not in refused]:
             options[test.kind, test.workload, _lane(test, constraints)][test] = permitted
+        elif reason := beyond_cluster(application, test, victims):
+            untested.append(Untested(test, Omission.NOT_APPLICABLE, reason))
         else:
             untested.append(Untested(test, *refused[Aim.of(test, victims[0])]))
     # A refusal makes the run incomplete, which it must not do for a service that the policy allows to stay untested.

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Matrix, Row, Scenario
-from evenkeel.base.result.plan import PlannedTest, Stage
+from evenkeel.base.result.plan import Omission, PlannedTest, Stage, Untested
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.experiment.steps.preparation import BASE_PERMISSIONS, role_command
@@ -36,6 +36,7 @@ class Scope:
     columns: Collection[str] = ()
     untestable: Mapping[Scenario, str] = field(default_factory=dict)  # why the cluster is too small for each
     required: Collection[Scenario] = ()
+    is_chosen: Callable[[PlannedTest], bool] = lambda _: True  # as by pytest's -k
 
     @property
     def name(self) -> str:
@@ -63,7 +64,7 @@ class Scope:
             for kind, procedure in PROCEDURES.items()
             if isinstance(kind, Stage) and procedure.has_burst
         )
-        return not self.service and any(map(self.selects, tests))
+        return not self.service and any(map(self._has_column, tests))
 
     def rows(self, estimates: Matrix) -> list[Row]:
         rows = {row.name: row for row in estimates.rows if not row.shared}
@@ -78,19 +79,36 @@ class Scope:
         return list(filter(self.selects, application.tests()))
 
     def selects(self, test: PlannedTest) -> bool:
+        return self._has_column(test) and self.is_chosen(test)
+
+    def counted(self, untested: Iterable[Untested]) -> list[Untested]:
+        """Return the omissions as they count: what the cluster can't do prevents a pass only if it was asked for."""
+        return [
+            replace(omitted, omission=Omission.NOT_MEASURED)
+            if self.columns and omitted.omission is Omission.NOT_APPLICABLE
+            else omitted
+            for omitted in untested
+        ]
+
+    def _has_column(self, test: PlannedTest) -> bool:
         names = {*self.columns, *(scenario.label for scenario in Scenario if scenario.value in self.columns)}
         return not names or test.column in names
 
     def check(self, application: Application) -> None:
         """Raise `UsageError` if no service can be tested, or a selected scenario does not exist.
 
-        `columns` has the values of `--scenario`. Each must be the name of one of the application's scenarios, or that
-        scenario's value in `Scenario`. For whole namespaces, `dependency` and `dns` are always valid. A service that is
-        down only because of NetworkPolicies (`is_isolated`) does not count as untestable here.
+        A service that is down only because of NetworkPolicies (`is_isolated`) does not count as untestable here.
         """
         if all(service.unsupported_reason and not service.is_isolated for service in application.services.values()):
             reasons = (f"{name}: {service.unsupported_reason}" for name, service in application.services.items())
             raise UsageError(f"no fault can test {'; '.join(reasons)}")
+        self.check_columns(application)
+
+    def check_columns(self, application: Application) -> None:
+        """Raise `UsageError` unless each column is one of the application's scenarios, by its name or its value.
+
+        For whole namespaces, `dependency` and `dns` are always valid.
+        """
         tests = application.tests()
         choices = dict.fromkeys(
             [*(test.column for test in tests), *(["dependency", Stage.DNS.value] if self.namespaces else [])]
@@ -102,12 +120,15 @@ class Scope:
 
 
 def with_widest_access(settings: Settings, scope: Scope) -> Settings:
-    """Return settings that are not confined to the namespace, if the scenarios need more and the account has it.
+    """Return settings that are confined to the only namespace, unless the scenarios need more and the account has it.
 
     Raises:
         ClusterError: The namespace does not exist, or the cluster can't be opened.
     """
-    return settings if not _may_leave_namespace(settings) or scope.stays_inside else replace(settings, namespace="")
+    if len(scope.namespaces) > 1:
+        return settings
+    confined = replace(settings, namespace=scope.namespaces[0])
+    return confined if not _may_leave_namespace(confined) or scope.stays_inside else replace(settings, namespace="")
 
 
 def within_rights(settings: Settings, scope: Scope) -> Settings:

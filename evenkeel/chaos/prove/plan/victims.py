@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from msgspec.structs import replace
 
 from evenkeel.base.result.matrix import Cell, Effect, Scenario
@@ -9,6 +11,7 @@ from evenkeel.base.result.measurement import estimate_for_target, is_worst_case
 from evenkeel.base.result.plan import PlannedTest, Stage
 from evenkeel.chaos.context.application import TEMPLATE_KINDS
 from evenkeel.chaos.prove.plan.model import Application, Service, hits_nodes, own_victim
+from evenkeel.report.wording import count
 
 
 class UnsupportedError(Exception):
@@ -38,6 +41,22 @@ def victims_for(application: Application, test: PlannedTest) -> list[str]:
     if (cell := application.cell(test)) is None:
         raise UnsupportedError("the failure matrix no longer has that cell")
     return _nodes_or_zones(application, service.nodes, cell)
+
+
+def beyond_cluster(application: Application, test: PlannedTest, victims: Sequence[str]) -> str:
+    """Return why this cluster could not lose any of the nodes or zones even if it were healthy; empty if it could."""
+    control_planes = application.control_planes
+    workers = application.zones.keys() - control_planes
+
+    def reason(victim: str) -> str:
+        in_zone = {node for node, zone in application.zones.items() if zone == victim}
+        lost = in_zone if test.kind is Scenario.ZONE else {victim or min(control_planes, default="")}
+        if control_planes and 2 * len(control_planes - lost) <= len(control_planes):
+            return f"the cluster has {count(len(control_planes), 'control-plane node')}, and would lose its majority"
+        return f"the cluster has {count(len(workers), 'worker')}, and would keep none" if workers <= lost else ""
+
+    reasons = list(map(reason, victims)) if hits_nodes(test.kind) and workers else []
+    return reasons[0] if reasons and all(reasons) else ""
 
 
 def _require_restartable(prerequisite: Service | None) -> None:

@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from evenkeel.artifacts.tools import ArtifactError
 from evenkeel.base import progress
+from evenkeel.base.profile.acceptance import accepts_untested
 from evenkeel.base.result.dependencies import Observations
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.plan import Omission, PlannedTest, Stage, Untested, Weakness
@@ -78,6 +79,7 @@ from evenkeel.report.plan import describe_fault
 
 logger = logging.getLogger("evenkeel.experiments")
 
+ACCEPTED = "`accept_untested` in the policy leaves it out"
 HEALTH_TIMEOUT_S = 60.0
 REASON_WIDTH = 130  # two lines of progress; the report has all of it
 
@@ -434,16 +436,17 @@ class PlanRun:
         pending = [left_out.get(test) or Untested(test, Omission.NOT_MEASURED, stop_reason) for test in self._pending()]
         if self.observations and (not self.scope.columns or "dependency" in self.scope.columns):
             declared = self.settings.load_profile().dependencies
-            pending += unknown_calls(self.estimates.application, self.observations, declared)
+            unknown = unknown_calls(self.estimates.application, self.observations, declared)
+            pending += (omitted for omitted in unknown if self.scope.is_chosen(omitted.test))
         earlier = current_results(self.estimates.application, self._earlier)
         failed_before = {test for test, result in earlier.items() if result.verdict is FAIL}
         unmeasured = [omission for test, omission in self.findings.unmeasured.items() if self.scope.selects(test)]
-        return [
+        return self.scope.counted(
             Untested(omitted.test, Omission.NOT_MEASURED, f"it failed in an earlier run, and {omitted.reason}")
             if omitted.test in failed_before and omitted.omission is Omission.NO_TIME
             else omitted
             for omitted in (*unmeasured, *pending)
-        ]
+        )
 
     def _check_probed_services(self) -> None:
         """Raise `ProbeError` if the profile probes a Service that does not exist. Every fault would be refused."""
@@ -473,7 +476,10 @@ class PlanRun:
             self.estimates = self._estimate()
 
     def _pending(self) -> Collection[PlannedTest]:
-        return self.findings.pending(self.scope.tests(self.application))
+        tests, profile = self.scope.tests(self.application), self.settings.load_profile()
+        for test in (test for test in tests if accepts_untested(profile, test) and test not in self.findings.tested):
+            self.findings.unmeasured[test] = Untested(test, Omission.UNSUPPORTED, ACCEPTED)
+        return self.findings.pending(tests)
 
     def _run_fault(self, job: Job, repairer: Repairer, number: int) -> None:
         """Run one fault, judge it, and save its history.

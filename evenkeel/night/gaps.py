@@ -1,46 +1,31 @@
-"""Describes the autoscalers and objectives that a run on kind did not test, or tested only with a caveat."""
+"""Describes the autoscalers and objectives that a night did not test, or tested only with a caveat."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
-from evenkeel.base.profile.fields import Objective
+from evenkeel.base.profile.acceptance import accepts_untested, autoscaler_test
+from evenkeel.base.profile.fields import Objective, Profile
 from evenkeel.base.result.loads import Load
 from evenkeel.base.result.model import Check, Experiment, Verdict
 from evenkeel.chaos.clients.traffic.objectives import CHECK_NAME
 from evenkeel.chaos.load import scale_down_window
 from evenkeel.chaos.load.scenario import PROBES_VARIANT
-from evenkeel.chaos.load.scenarios.autoscaling import ONLY_DEPLOYMENTS
-from evenkeel.kube.unstructured import text
 from evenkeel.report.wording import count
-from evenkeel.sources.declared.installation import DEFAULT_NAMESPACE
-from evenkeel.sources.model import Document
 
-NOT_REACHED = "it does not run on kind, or the load test did not get to it"
+NOT_REACHED = "its workload does not run in this cluster, or the load test did not get to it"
 
 
-def undriven_autoscalers(declared: Sequence[Document], loads: Sequence[Load]) -> list[str]:
-    """Return a line with the reason for each autoscaler whose load test has not run to its end.
-
-    `declared` are the autoscalers in the manifests. They are matched with the load tests by the workload that they
-    scale. A load test without `metrics` has not finished.
-    """
-    by_target = {load.target: load for load in loads if load.variant == PROBES_VARIANT}
-    undeclared = dict(by_target)  # such as those that an operator creates
-    reasons = {}
-    for scaler in declared:
-        namespace = scaler.namespace or DEFAULT_NAMESPACE
-        kind = text(scaler.content, "spec.scaleTargetRef.kind") or "Deployment"
-        target = f"{kind.lower()}/{namespace}/{text(scaler.content, 'spec.scaleTargetRef.name')}"
-        undeclared.pop(target, None)
-        name, load = f"{scaler.kind} {namespace}/{scaler.name}", by_target.get(target)
-        if load is None:
-            is_supported = (scaler.kind, kind) == ("HorizontalPodAutoscaler", "Deployment")
-            reasons[name] = NOT_REACHED if is_supported else ONLY_DEPLOYMENTS
-        elif not load.metrics:
-            reasons[name] = load.reason
-    reasons |= {f"the autoscaler of {target}": load.reason for target, load in undeclared.items() if not load.metrics}
-    return [f"{name}: {reason}" for name, reason in reasons.items()]
+def undriven_autoscalers(workloads: Iterable[str], loads: Sequence[Load], profile: Profile) -> list[str]:
+    """Return a line for each of the `workloads` (NAMESPACE/NAME) whose load test has no result, and is not accepted."""
+    by_workload = {load.target.partition("/")[2]: load for load in loads if load.variant == PROBES_VARIANT}
+    lines = []
+    for name in dict.fromkeys(workloads):
+        load = by_workload.get(name)
+        has_result = load is not None and load.verdict not in (Verdict.UNKNOWN, Verdict.NOT_APPLICABLE)
+        if not (has_result or accepts_untested(profile, autoscaler_test(name))):
+            lines.append(f"{autoscaler_test(name)}: {NOT_REACHED if load is None else load.reason}")
+    return lines
 
 
 def shortened_windows(loads: Sequence[Load]) -> list[str]:

@@ -1,4 +1,4 @@
-"""What a run on kind has not tested is listed."""
+"""What a night has not tested is listed."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from evenkeel.base.profile.fields import Objective
-from evenkeel.base.result.loads import Load, LoadMetric
+from evenkeel.base.profile.fields import Objective, Profile
+from evenkeel.base.result.loads import Load
 from evenkeel.base.result.model import Check, Experiment, Verdict
-from evenkeel.cli import environment_gaps
+from evenkeel.night import gaps
 from evenkeel.sources.declared import installation
 from tests.cli.test_environment_run import WEB, plan
 
@@ -26,11 +26,12 @@ def test_every_autoscaler_that_was_not_driven_is_listed(tmp_path: Path) -> None:
     files = {"kind.yaml": on_kind, "real.yaml": on_kind + scaler("left-out")}
     planned = plan(tmp_path, "{files: real.yaml, kind: {sources: [{files: kind.yaml}]}}", files)
     loads = [
-        Load(name="", variant="probes", target=f"deployment/a/{name}", verdict=Verdict.UNKNOWN, metrics=figures)
-        for name, figures in {"driven": [LoadMetric(name="shrunk")], "idle": [], "operated": []}.items()
+        Load(name="", variant="probes", target=f"deployment/a/{name}", verdict=verdict)
+        for name, verdict in {"driven": Verdict.FAIL, "idle": Verdict.NOT_APPLICABLE}.items()
     ]
-    lines = environment_gaps.undriven_autoscalers(installation.autoscalers(planned, "staging"), loads)
-    assert sorted(line.split(":")[0].split("/")[-1] for line in lines) == ["custom", "idle", "left-out", "operated"]
+    policy = Profile(accept_untested=("a/*", "a/custom autoscaler"))
+    lines = gaps.undriven_autoscalers(installation.autoscaled(planned, "staging"), loads, policy)
+    assert [line.split(":")[0] for line in lines] == ["a/idle autoscaler", "a/left-out autoscaler"]
 
 
 @pytest.mark.parametrize(
@@ -39,4 +40,4 @@ def test_every_autoscaler_that_was_not_driven_is_listed(tmp_path: Path) -> None:
 def test_an_objective_is_listed_unless_every_fault_has_judged_it(verdicts: list[str], is_listed: bool) -> None:
     checks = [Check(name="objective", subject="up", verdict=Verdict(verdict), message="") for verdict in verdicts]
     faults = [Experiment(name="pod-kill", verdict=Verdict.PASS, checks=[check]) for check in checks]
-    assert bool(environment_gaps.unjudged_objectives([Objective("up", "up", min=1)], faults)) == is_listed
+    assert bool(gaps.unjudged_objectives([Objective("up", "up", min=1)], faults)) == is_listed

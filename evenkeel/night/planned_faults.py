@@ -1,0 +1,99 @@
+"""Lists the planned tests of a night, and runs the faults of those that pytest has selected."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Callable, Collection
+from contextlib import ExitStack
+
+from msgspec.structs import replace
+
+from evenkeel.base import progress
+from evenkeel.base.result.plan import Omission, PlannedTest, PlanResult, Stage, Untested
+from evenkeel.base.timing.durations import parse_duration
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.context.night import Night
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.runner import UsageError
+from evenkeel.chaos.prove.plan import estimation
+from evenkeel.chaos.prove.plan.scenarios import JUDGED_BY_BLACKHOLE
+from evenkeel.chaos.prove.plan.scope import Scope, with_widest_access
+from evenkeel.chaos.prove.run.plan_run import ENDING_ERRORS, PlanRun
+from evenkeel.cli import prove_runner
+from evenkeel.cli.output import print_stderr, wrap_to_terminal
+from evenkeel.cli.prove import NAMESPACE_TIME
+from evenkeel.cli.prove_runner import Results
+from evenkeel.kube.clusters.kind import autoscalers
+from evenkeel.kube.rest import Rest
+
+OBSERVED = "observed dependencies"
+"""Stands for the tests that are not listed, because only the traffic of the run shows what they are about."""
+type Case = PlannedTest | str
+
+_AFTER_BLACKHOLE = (*JUDGED_BY_BLACKHOLE, Stage.AWAY_AT_START)
+
+
+class PlannedFaults:
+    """Creating it only reads from the cluster. It raises `ClusterError` or `ValueError`."""
+
+    def __init__(self, night: Night, settings: Settings) -> None:
+        self._night = night
+        self._scope = Scope(
+            namespaces=night.namespaces, columns=night.scenarios, untestable=night.untestable, required=night.required
+        )
+        self._settings = settings if night.is_installed else with_widest_access(settings, self._scope)
+        self.application = estimation.estimate(self._settings, self._scope).application
+        self._scope.check_columns(self.application)
+        for namespace in () if night.is_installed else sorted({*night.namespaces} - self.application.namespaces):
+            raise UsageError(f"namespace {namespace} has nothing to test; correct `night.namespaces` in the policy")
+        self.listed = self._scope.tests(self.application)
+        may_observe = self._scope.selects(PlannedTest("")) or self._scope.selects(PlannedTest("", stage=Stage.DNS))
+        self.cases: list[Case] = [*self.listed, *([OBSERVED] if may_observe else [])]
+        self.results: Results | None = None
+        self.has_run = False
+        self._chosen: set[Case] = set()
+
+    def choose(self, cases: Collection[Case]) -> None:
+        """Select the cases to run. A fault on a call needs the silence of that call, which shows who needs it."""
+        tests = [case for case in cases if isinstance(case, PlannedTest)]
+        silences = (replace(test, stage=Stage.BLACKHOLE) for test in tests if test.stage in _AFTER_BLACKHOLE)
+        self._chosen = {*cases, *silences}
+        self.results = self._without_faults(prove_runner.NOT_REACHED) if cases else None
+
+    def case_of(self, test: PlannedTest | None) -> Case:
+        return test if test is not None and test in self.listed else OBSERVED
+
+    def run(self, on_result: Callable[[], None]) -> Results:
+        """Run the faults of the chosen cases. An interruption or an error is not raised, but is part of the results."""
+
+        def save(results: Results) -> None:
+            self.results = results
+            on_result()
+
+        self.has_run = True
+        night = self._night
+        takes_all = self._chosen.issuperset(self.cases)
+        scope = dataclasses.replace(self._scope, is_chosen=lambda test: takes_all or self.case_of(test) in self._chosen)
+        seconds = parse_duration(night.time or NAMESPACE_TIME)
+        try:
+            with ExitStack() as stack:
+                if night.is_installed:
+                    rest = Rest.for_cluster(self._settings.open_cluster())
+                    if paused := stack.enter_context(autoscalers.paused(rest)):
+                        progress.record(f"these autoscalers are paused during the faults: {join_truncated(paused)}")
+                plan_run = PlanRun(scope, self._settings, seconds, is_default_time=not night.time)
+                self.results = prove_runner.measure(plan_run, save, _show)
+        except (*ENDING_ERRORS, ValueError) as error:
+            reason = f"the run ended early: {error}"
+            so_far = self.results if self.results and self.results.experiments else self._without_faults(reason)
+            self.results = replace(so_far, problems=[reason])
+        on_result()
+        return self.results
+
+    def _without_faults(self, reason: str) -> Results:
+        tests = [test for test in self.listed if test in self._chosen]
+        return Results(PlanResult(untested=[Untested(test, Omission.NOT_MEASURED, reason) for test in tests]))
+
+
+def _show(text: str) -> None:
+    print_stderr(wrap_to_terminal(text, hanging=3))

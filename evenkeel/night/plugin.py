@@ -1,0 +1,24 @@
+"""The pytest plugin behind a night. In any other run, it does nothing."""
+
+from __future__ import annotations
+
+import pytest
+
+lazy from evenkeel.chaos.context.night import NIGHT_KEY
+lazy from evenkeel.night import night_run
+
+
+def _is_night(config: pytest.Config) -> bool:
+    return bool(config.getoption("evenkeel_allow_disruption")) and NIGHT_KEY in config.stash
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_configure(config: pytest.Config) -> None:
+    if _is_night(config):
+        config.pluginmanager.register(night_run.NightRun(config, config.stash[NIGHT_KEY]))
+
+
+def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
+    """Without a night, there is no plan."""
+    if "evenkeel_planned_test" in metafunc.fixturenames and not _is_night(metafunc.config):
+        metafunc.parametrize("evenkeel_planned_test", [])

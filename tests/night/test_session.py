@@ -1,0 +1,85 @@
+"""A night under pytest and the CLI, on a real API server whose pods never start."""
+
+import os
+import subprocess
+import sys
+from xml.etree import ElementTree
+
+import pytest
+
+from evenkeel.report import runs
+from tests import apiserver
+
+pytestmark = pytest.mark.integration
+
+APPLICATION = """
+apiVersion: v1
+kind: Namespace
+metadata: {name: NS}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web, namespace: NS}
+spec: {selector: {app: web}, ports: [{port: 80}]}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web, namespace: NS}
+spec:
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata: {labels: {app: web}}
+    spec: {containers: [{name: web, image: web}]}
+"""
+OWN_TESTS = """
+import pytest
+def test_passes(): pass
+def test_skips(): pytest.skip("no mail server")
+"""
+
+
+@pytest.fixture(scope="module")
+def server():
+    with apiserver.running() as running:
+        for namespace in ("shop", "billing"):
+            running.apply(APPLICATION.replace("NS", namespace))
+        yield running
+
+
+@pytest.fixture
+def start(server, tmp_path):
+    kubeconfig = server.write_kubeconfig(tmp_path / "kubeconfig", {"token": server.token})
+    (tmp_path / "test_own.py").write_text(OWN_TESTS)
+    (tmp_path / "evenkeel.yaml").write_text("night: {namespaces: [shop, billing], tests: [test_own.py]}")
+    variables = os.environ | {"KUBECONFIG": str(kubeconfig), "EVENKEEL_STATE": str(tmp_path / "state")}
+
+    def run(*arguments):
+        command = [sys.executable, "-m", *arguments, "--context=test", "--allow-disruption"]
+        return subprocess.run(command, cwd=tmp_path, env=variables, capture_output=True, text=True, timeout=200)
+
+    return run
+
+
+def test_pytest_lists_and_selects_the_planned_tests(start, tmp_path):
+    done = start("pytest", "--evenkeel", "--collect-only", "-q", "-k", "shop/web and rollout or test_own.py")
+    names = [line.partition("::")[2] for line in done.stdout.splitlines() if "::" in line]
+    assert (done.returncode, names) == (0, ["test_survives[shop/web rollout]", "test_passes", "test_skips"])
+    assert not (tmp_path / "reports").exists()
+
+
+def test_a_part_whose_application_is_down_has_one_report_with_every_kind_of_test(start, tmp_path):
+    done = start("evenkeel", "run", "-n", "shop", "--scenario=rollout", "--run-dir=out")
+    run = runs.read_run(tmp_path / "out" / runs.RUN_FILE)
+    assert (done.returncode, run.cluster.namespace, run.experiments) == (1, "shop", []), done.stdout + done.stderr
+    assert not any(control.layer == "system" for control in run.controls)
+    assert not any("billing" in finding.object for control in run.controls for finding in control.findings)
+    cases = ElementTree.parse(tmp_path / "out/junit.xml").iter("testcase")
+    outcomes = {case.get("name"): [child.tag for child in case] for case in cases}
+    assert (outcomes["test_own.py::test_passes"], outcomes["test_own.py::test_skips"]) == ([], ["skipped"])
+    assert outcomes["shop/web rollout"] != []
+
+
+@pytest.mark.parametrize("section", ["namespaces: [shop, shpo]", "namespaces: [shop], scenarios: [rolout]"])
+def test_a_misspelled_night_is_invalid_input(start, tmp_path, section):
+    (tmp_path / "evenkeel.yaml").write_text(f"night: {{{section}}}")
+    assert start("evenkeel", "run").returncode == 4
