@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from evenkeel.base.result.alerts import describe_alert
 from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.probe_summary import bare_reason, describe_probes
 from evenkeel.base.wording import printable
@@ -39,5 +40,6 @@ def result_text(result: Result) -> str:
     lines += [f"  {c.verdict:8} {c.name}: {c.message}" for c in result.checks if c.affects_verdict]
     lines += [f"  {'info':8} {c.name}: {c.verdict}, {c.message}" for c in result.checks if not c.affects_verdict]
     lines += [f"  {s.verdict:8} Prometheus, {s.name}: {s.message}" for s in result.corroboration.observations]
+    lines += [f"  {'alert':8} {describe_alert(alert)}" for alert in result.alerts or ()]
     lines += [f"  {p.since_injection_s:+8.2f} s {p.kind}: {p.what}" for p in result.phases]
     return printable("\n".join(lines))

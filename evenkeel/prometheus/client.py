@@ -46,6 +46,7 @@ class AlertRule(msgspec.Struct, frozen=True):
     name: str
     health: str
     firing: bool = False
+    interval_s: float = 0.0  # between two evaluations; 0 if the server does not say
 
 
 class Prometheus:
@@ -95,9 +96,13 @@ class Prometheus:
             url = f"{self.address}/api/v1/rules"  # the library has no method for this endpoint
             response = self._session.get(url, params={"type": "alert"}, timeout=self._timeout_s)
             groups = response.json()["data"]["groups"]
-            rules = [rule for group in groups for rule in group["rules"] if rule["type"] == "alerting"]
             return [
-                AlertRule(rule["name"], rule.get("health") or "unknown", rule["state"] == "firing") for rule in rules
+                AlertRule(
+                    rule["name"], rule.get("health") or "unknown", rule["state"] == "firing", group.get("interval") or 0
+                )
+                for group in groups
+                for rule in group["rules"]
+                if rule["type"] == "alerting"
             ]
 
     def active_targets(self) -> list[dict[str, Any]]:

@@ -16,9 +16,11 @@ from dataclasses import dataclass
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.prometheus.client import Prometheus
+from evenkeel.prometheus.pod_targets import PodIdentity
 from evenkeel.prometheus.ready_pods import DETECTION_SCRAPES, pod_pattern, probes_selector
 from evenkeel.prometheus.series import Series, are_concurrent, counter_increases, scrape_interval
 
+NO_OWN_TARGET = "none of its targets is a node of this cluster or one of these pods: does it monitor another one?"
 _TARGET_LABELS = ("job", "instance")
 _UID_LABELS = ("uid", "pod_uid")
 _RANDOMLY_NAMING = ("ReplicaSet", "DaemonSet", "Job")
@@ -32,6 +34,7 @@ class ClusterFacts:
     pods: Sequence[Pod]  # all in their namespaces
     nodes: Sequence[Node] | None  # None if they may not be listed
     former_pods: Collection[str] = ()  # the UIDs of pods that were seen earlier, or their names if those are random
+    earlier_pods: Sequence[PodIdentity] = ()  # of the workloads, by the addresses that they had
 
     @property
     def node_names(self) -> dict[str, str]:
@@ -76,7 +79,7 @@ class OwnSeries:
 def identify(prometheus: Prometheus, facts: ClusterFacts, up: Sequence[Series], begin: float, end: float) -> OwnSeries:
     """Find this cluster among the series between two Unix times of the server. Raises `PrometheusError`.
 
-    `up` has the `up` series of all scrape targets in that period.
+    `up` has the `up` series of all scrape targets in that period, `with_usual_labels`.
     """
     infos: list[Series] = []
     probes: list[Series] = []
@@ -94,15 +97,23 @@ def identify(prometheus: Prometheus, facts: ClusterFacts, up: Sequence[Series], 
     strangers = [series for series in infos if not is_own(series) and series.times[-1] > _recently(series, end)]
     strangers += [series for series in probes if not is_own(series) and _is_rising(series, end)]
     labels = _cluster_labels(facts, up, witnesses, strangers)
-    own_up = [series for series in up if _has_labels(series, labels)]
     is_proven = any(witnesses)
+    nodes = facts.node_names
+    if not is_proven and all("pod" in series.labels or series.names.isdisjoint(nodes) for series in up):
+        # Only pods are known, and their own labels set them apart from other workloads, not from other clusters.
+        of_pods = {value for pod in facts.pods for value in (pod.namespace, *pod.labels.values())}
+        labels = {label: value for label, value in labels.items() if value not in of_pods | nodes.keys()}
+    own_up = [series for series in up if _has_labels(series, labels)]
+    pods = [*map(PodIdentity.of, facts.pods), *facts.earlier_pods]
+    no_pods = [series for series in own_up if not any(pod.is_target(series) for pod in pods)]
+    has_own_target = len(no_pods) < len(own_up) or any(not series.names.isdisjoint(nodes) for series in own_up)
     problem = ""
-    if up and facts.node_names.keys().isdisjoint(name for series in own_up for name in series.names):
-        problem = "none of its targets is a node of this cluster: does it monitor another one?"
-    elif stranger := next((series for series in strangers if _has_labels(series, labels)), None):
+    if stranger := next((series for series in strangers if _has_labels(series, labels)), None):
         pod = f"{stranger.labels.get('namespace')}/{stranger.labels.get('pod')}"
         problem = f"it has a pod {pod} of another cluster, and no label sets this cluster's series apart"
-    elif not is_proven and (node := _node_with_twin(own_up, facts.node_names)):
+    elif up and not (is_proven or has_own_target):
+        problem = NO_OWN_TARGET
+    elif not is_proven and (node := _node_with_twin(no_pods, nodes)):
         problem = f"it may have a node {node} in several clusters; scrape kube-state-metrics to tell them apart"
     return OwnSeries(labels=labels, is_proven=is_proven, problem=problem)
 

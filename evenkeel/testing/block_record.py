@@ -57,12 +57,13 @@ class BlockRecord:
     @property
     def history(self) -> History:
         """The history without the test's own clients. Probes that only serve a stop condition are left out."""
-        if self.measured is None:
-            return self.block.history
-        measured = self.measured.history
-        if self.run.settings.must_survive:
-            return measured
-        return replace(self.block.history, data_writes=measured.data_writes)
+        history = self.block.history
+        if self.measured is not None:
+            measured = self.measured.history
+            history = measured if self.run.settings.must_survive else replace(history, data_writes=measured.data_writes)
+        if self._is_verified or self.run.metrics is not None:
+            return history
+        return replace(history, policy=replace(history.policy, alerts={}))  # they are read after the test
 
     def result(self) -> Experiment:
         return collection.conclude(self.history).result()
@@ -79,8 +80,8 @@ class BlockRecord:
         """
         if self.closed is None or self._is_verified:
             return ""
-        self._is_verified = True
         had_passed = self.result().verdict == Verdict.PASS
+        self._is_verified = True
         later = [fault.injected for fault in faults if fault.injected > self.run.times.rollback_finished]
         metrics.verify_recovery(self.run, next_fault=min(later, default=NEVER))
         result = self.result()

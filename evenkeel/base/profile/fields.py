@@ -18,6 +18,7 @@ from evenkeel.base.profile import stock
 from evenkeel.base.profile.addresses import SERVICE, TEMPLATE, services_in
 from evenkeel.base.profile.behavior import Behavior
 from evenkeel.base.profile.environments import DeclaredEnvironment
+from evenkeel.base.profile.fault_ids import FAULT_IDS
 from evenkeel.base.profile.night import Night
 from evenkeel.base.profile.node_pools import NodePool
 from evenkeel.base.profile.section import Section, matches_any_glob
@@ -25,6 +26,7 @@ from evenkeel.base.profile.tiers import Tier, resolve, tier_of
 from evenkeel.base.profile.waivers import Waiver
 from evenkeel.base.result.dependency_outcomes import Recovery, Response
 from evenkeel.base.result.matrix import STANDARD_TIER, Scenario, Strength
+from evenkeel.base.wording import did_you_mean
 
 MAX_LOCUST_USERS = 500
 DEFAULT_REQUEST_LIMITS = {"failed-percent": 2.0, "p99": 1.0}  # in percent and in seconds
@@ -118,6 +120,9 @@ class Traffic(Section, frozen=True):
     service: Annotated[str, Meta(pattern=f"^({SERVICE})?$")] = ""
     """The Service that gets the requests, as NAMESPACE/NAME[:PORT]. On kind, the locustfile runs only with this."""
     users: Annotated[int, Meta(ge=1, le=MAX_LOCUST_USERS)] = 20
+    max_users: Annotated[int, Meta(ge=1, le=MAX_LOCUST_USERS)] | None = None
+    """The most users that drive an autoscaler; a user of `probes` sends one request a second. On an existing cluster,
+    the default is `users` for the locustfile and 100 for `probes`, and only this key lets probes write."""
     spawn_rate: PositiveFloat = 10
     """The users that start each second."""
     max_outage_s: NonNegativeFloat | None = None
@@ -619,7 +624,14 @@ class Profile(Section, frozen=True):
     prometheus: PrometheusServer = PrometheusServer()
     grafana: MonitoringServer = MonitoringServer()
     corroboration: Corroboration = Corroboration()
+    alerts: Mapping[str, Annotated[tuple[str, ...], Meta(min_length=1)]] = {}
+    """The alerts of Prometheus that a fault must make fire, by its name or id: {pod-kill: [TargetDown]}."""
     source: Source = Source()
+
+    def __post_init__(self) -> None:
+        for fault in self.alerts:
+            if fault not in FAULT_IDS and fault not in FAULT_IDS.values():
+                raise ValueError(f"alerts: no fault has the name or id {fault!r}{did_you_mean(fault, FAULT_IDS)}")
 
     @property
     def addressed_services(self) -> list[str]:
@@ -635,6 +647,11 @@ class Profile(Section, frozen=True):
     def accepts_untested(self, *names: str) -> bool:
         """Return whether a service may stay untested, given the NAMESPACE/NAME of its Services and workloads."""
         return any(matches_any_glob(name, self.accept_untested) for name in names)
+
+    def required_alerts(self, fault: str) -> list[str]:
+        """Return the names of the alerts that the fault with this id must make fire."""
+        lists = (names for key, names in self.alerts.items() if FAULT_IDS.get(key, key) == fault)
+        return list(dict.fromkeys(name for names in lists for name in names))
 
     def inside_during(self, fault: str) -> tuple[InClusterProbeKind, ...]:
         """Return the kinds of target that are probed inside the cluster during the fault with this id."""

@@ -14,6 +14,7 @@ from evenkeel.base.result.measurement import TRAFFIC_KIND
 from evenkeel.base.result.services import ServiceResult
 from evenkeel.chaos.checks import (
     acknowledged_writes,
+    alerts,
     call_results,
     dependencies,
     early_eviction,
@@ -62,6 +63,11 @@ def judge(history: History, policy: Profile, others: Sequence[RequestResult] = (
         history.cluster.cpu_usage, history.times.injected, result.targets, history.clock
     )
     result.services = [*result.services, *_services(history, policy)]
+    if history.record.injected:
+        active = history.metrics.alerts if history.metrics else None
+        result.alerts = None if active is None else alerts.set_off(active)
+        required = policy.required_alerts(history.experiment.fault)
+        result.checks = [*result.checks, *alerts.checks(active, required, result.targets)]
 
     total_calls = sum(request.requests for request in result.targets)
     failed_calls = sum(request.failed for request in result.targets)

@@ -25,6 +25,7 @@ from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.context.experiment_context import OtherFaults
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
+from evenkeel.chaos.experiment.measuring import scraped
 from evenkeel.chaos.experiment.steps import (
     injection,
     interference,
@@ -167,6 +168,8 @@ class Block:
 
     def observe(self) -> None:
         with self.step():
+            self.run.pods_before = scraped.pods_for_prometheus(self.run)
+            scraped.advise(self.run)
             preparation.start_observer(self.run)
             self._changes.watch(interference.workloads(self.run))
 
@@ -280,6 +283,8 @@ class Block:
             problem = recovery.wait_healthy(run, unsteady, api_failed)
             if problem and not run.is_nested:
                 run.problems.append(problem)
+            if run.times.healthy < NEVER:
+                run.pods_when_healthy = scraped.pods_for_prometheus(run)
             runs = [run, *self._inner_runs]
             if run.times.healthy < NEVER and not any(map(context.is_hit_by_others, context.all_applications)):
                 for each in runs:

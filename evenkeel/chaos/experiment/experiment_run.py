@@ -11,6 +11,7 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.base.profile import Profile
+from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.faults.experiment import Experiment
@@ -33,6 +34,7 @@ from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.chaos.safety.safety_session import SafetySession
 from evenkeel.kube.clusters.cluster import Capability
 from evenkeel.kube.clusters.pressure import CpuUsage
+from evenkeel.kube.objects.pod import Pod
 
 NO_VICTIM = Victim("", "")
 
@@ -83,6 +85,10 @@ class ExperimentRun(msgspec.Struct):
     cpu_reading: Future[CpuUsage | None] | None = None  # one that is under way
     objectives: Mapping[str, Reading] = {}
     metrics: Metrics | NoMetrics | None = None
+    callers: Sequence[Application] = ()  # of the workloads that the fault hits, as far as they are known
+    # The pods of those workloads and their callers, if there is a Prometheus whose targets they may be.
+    pods_before: Mapping[Application, Sequence[Pod]] = {}
+    pods_when_healthy: Mapping[Application, Sequence[Pod]] = {}
 
     problems: list[str] = []  # reasons why the verdict can't be a pass, in order of occurrence
     interference: list[Interference] = []

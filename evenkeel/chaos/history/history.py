@@ -152,6 +152,7 @@ def judging_keys(policy: Profile) -> Profile:
         inside=policy.inside,
         objectives=policy.objectives,
         corroboration=policy.corroboration,
+        alerts=policy.alerts,
     )
 
 

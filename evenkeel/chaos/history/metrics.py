@@ -8,6 +8,7 @@ import msgspec
 
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.result import PrometheusObservation, Verdict
+from evenkeel.prometheus.alerts import Activation
 from evenkeel.prometheus.series import Series
 
 RECENT_SCRAPES = 3  # a sample from one of this many latest scrapes counts as current
@@ -21,8 +22,13 @@ class QueryPeriod(msgspec.Struct, frozen=True, kw_only=True):
     now: float
     start: float  # some scrapes before the injection
     probed_until: float  # the application has hardly any requests but those of the prober
-    up_series: Sequence[Series] = ()  # the `up` series of this cluster's scrape targets
+    up_series: Sequence[Series] = ()  # the `up` series of this cluster's targets, except for `Metrics.scraped`
     clock_error_s: float
+
+    @property
+    def recovered(self) -> float:
+        """The time after which a sample can show a recovery."""
+        return self.healthy or self.injected
 
     def recent_since(self, interval_s: float) -> float:
         return self.now - RECENT_SCRAPES * interval_s - self.clock_error_s
@@ -69,6 +75,33 @@ class ReadyPods(msgspec.Struct, frozen=True, kw_only=True):
     counts_probes: bool  # the series count successful readiness probes, instead of pods
 
 
+class ScrapedPod(msgspec.Struct, frozen=True, kw_only=True):
+    name: str
+    ready: bool  # according to the API
+    is_new: bool  # it did not exist before the fault
+    up: Sequence[Series]
+
+
+class ScrapedWorkload(msgspec.Struct, frozen=True, kw_only=True):
+    """The `up` series of a workload whose pods Prometheus scrapes."""
+
+    app: Application
+    replicas: int  # the number of pods that must be up again
+    pods: Sequence[ScrapedPod]  # those that exist after the fault
+    former: Sequence[Series] = ()  # of the pods that are gone
+    is_caller: bool = False  # the fault has not hit it, but a workload that it calls
+
+
+class AlertHistory(msgspec.Struct, frozen=True, kw_only=True):
+    """The alerts that were active around a fault. Times are Unix seconds on the clock of Prometheus."""
+
+    injected: float
+    due: float  # by then, the rules have been evaluated on the last scrape of the fault's effects
+    until: float
+    activations: Sequence[Activation]
+    rules: Sequence[str] | None  # the names of the alerting rules; None if the server does not list them
+
+
 class ErrorCounts(msgspec.Struct, frozen=True, kw_only=True):
     interval_s: float  # between two scrapes
     failed: Sequence[Series]
@@ -96,6 +129,8 @@ class Metrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):
     errors: Mapping[str, ErrorCounts | None]  # by the query of the ratio; None: it is not exported
     etcd_leaders: Sequence[Series]
     hit_nodes: HitNodes = HitNodes()
+    scraped: Sequence[ScrapedWorkload] = ()
+    alerts: AlertHistory | None = None
 
 
 class NoMetrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):
@@ -103,6 +138,7 @@ class NoMetrics(msgspec.Struct, frozen=True, tag=True, kw_only=True):
     reason: str
     responded: bool
     named_by_user: bool
+    alerts: AlertHistory | None = None
 
 
 class Reading(msgspec.Struct, frozen=True):

@@ -61,6 +61,7 @@ def around_fault(run: ExperimentRun) -> Iterator[None]:
             "remove --stop-after-outage, and `stop.outage_s` from the policy"
         )
     run.experiment = replace(run.experiment, healthy_within_s=0)
+    run.profile = replace(run.profile, alerts={})  # they are about the user's applications
     block = Block(run, [stop_conditions.on_watchdog(run)])
     block.expect_changes()
     with block.opened():

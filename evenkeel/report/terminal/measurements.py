@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from evenkeel.base.result.alerts import UNNOTICED_CHECK, describe_alert
 from evenkeel.base.result.loads import Load
 from evenkeel.base.result.model import RECOVERY_CHECK, Experiment, Run, Verdict
 from evenkeel.base.result.probe_summary import describe_probes
@@ -70,6 +71,8 @@ def print_results(run: Run, measured: Sequence[Result], console: BufferedConsole
     print_list(console, f"Measured ({count:,} of {len(measured):,})" if has_omitted else "Measured", entries)
     if confirmation := describe_prometheus(run.experiments):
         console.print(confirmation if count is None else cut(confirmation, MAX_ENTRY_LENGTH))
+    for line in describe_alerts(run.experiments)[:count]:
+        console.print(line if count is None else cut(line, MAX_ENTRY_LENGTH))
     if probes := describe_probes(*run.experiments):
         console.print(probes if count is None else cut(probes, 2 * MAX_ENTRY_LENGTH), style="dim")
 
@@ -89,6 +92,18 @@ def describe_prometheus(experiments: Sequence[Experiment]) -> str:
     if without_series := sum(check.verdict is Verdict.NOT_APPLICABLE for check in recoveries):
         text += f". It lacks the series for {without_series:,}; the report says which"
     return f"{text}."
+
+
+def describe_alerts(experiments: Sequence[Experiment]) -> list[str]:
+    """Return a line for each outage that no alert noticed, and then one for each fault that has set off alerts."""
+    advice, lines = [], []
+    for fault in experiments:
+        name = f"{fault.name} of {fault.target.partition(' (')[0]}" if fault.target else fault.name
+        if any(check.name == UNNOTICED_CHECK for check in fault.checks):
+            advice.append(f"Advice: no alert fired for the outage in {name}.")
+        if fault.alerts:
+            lines.append(f"Alerts in {name}: {'; '.join(map(describe_alert, fault.alerts))}.")
+    return list(dict.fromkeys([*advice, *lines]))
 
 
 def _prometheus_verdicts(fault: Experiment) -> set[Verdict]:

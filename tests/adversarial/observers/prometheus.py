@@ -20,6 +20,7 @@ from evenkeel.chaos.experiment.measuring import metrics
 from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.result import Check, Corroboration
 from evenkeel.kube.objects.cluster import Node
+from evenkeel.prometheus.client import AlertRule
 from evenkeel.prometheus.series import ClockOffset, Series
 from tests.clocks import ManualClock
 
@@ -68,6 +69,9 @@ class FakePrometheus:
             )
         ]
 
+    def alert_rules(self) -> list[AlertRule]:
+        return []
+
     def value(self, query: str, at: float) -> float | None:
         return 100.0 if "increase" in query or "count" in query else None
 
@@ -92,10 +96,15 @@ class PrometheusHarness:
                 nodes=lambda: [node],
                 all_applications=[Application("Deployment", "reference", "web")],
                 bystanders=[],
-                about=lambda _: SimpleNamespace(workload=lambda: SimpleNamespace(spec=SimpleNamespace(replicas=4))),
+                about=lambda _: SimpleNamespace(
+                    workload=lambda: SimpleNamespace(spec=SimpleNamespace(replicas=4)), app_pods=list
+                ),
                 only_pods=False,
             ),
             is_nested=False,
+            fault=SimpleNamespace(id="F-01"),
+            callers=(),
+            pods_before={},
             observer=SimpleNamespace(changes=[]),
             victim=NO_VICTIM,
             injection=Injection(),

@@ -185,10 +185,15 @@ def read(name, prometheus, monkeypatch, clock):
             nodes=lambda: nodes(without=case.removed),
             all_applications=[DB],
             bystanders=[],
-            about=lambda _: SimpleNamespace(workload=lambda: SimpleNamespace(spec=SimpleNamespace(replicas=2))),
+            about=lambda _: SimpleNamespace(
+                workload=lambda: SimpleNamespace(spec=SimpleNamespace(replicas=2)), app_pods=pods
+            ),
             only_pods=not case.hit,
         ),
         is_nested=False,
+        fault=SimpleNamespace(id="F-01"),
+        callers=(),
+        pods_before={},
         observer=SimpleNamespace(changes=[]),
         victim=NO_VICTIM,
         injection=Injection(victim_nodes=VictimNodes(nodes())),
@@ -221,5 +226,5 @@ def test_a_saved_history_with_two_series_of_a_workload_confirms_nothing(promethe
 def test_a_load_test_counts_only_the_pods_of_this_cluster(name, ready, prometheus):
     facts = ClusterFacts(workloads=[(DB.namespace, DB.name, DB.kind)], pods=pods(), nodes=nodes())
     injected = INJECTED + DAY + offset_s(name)
-    counted = scaling_confirmation._ready_pods(prometheus, facts, injected - 30, injected + 30)
+    counted = scaling_confirmation._ready_pods(prometheus, facts, injected - 30, injected + 30, {})
     assert (counted and counted.values[-1]) == ready

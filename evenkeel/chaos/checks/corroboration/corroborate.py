@@ -8,8 +8,9 @@ from msgspec.structs import replace
 
 from evenkeel.base.profile import ErrorRatio
 from evenkeel.base.result.model import RECOVERY_CHECK
-from evenkeel.chaos.checks.corroboration import errors, recovered
-from evenkeel.chaos.history.metrics import Metrics, NoMetrics
+from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.checks.corroboration import errors, recovered, scraped_pods
+from evenkeel.chaos.history.metrics import Metrics, NoMetrics, ReadyPods
 from evenkeel.chaos.result import (
     FAIL,
     NOT_APPLICABLE,
@@ -50,20 +51,26 @@ def corroborate(
     kinds = {errors.name(rule): rule.target for rule in rules}
     healthy_s = None if period.healthy is None else period.since(period.healthy)
     relevant = within_blast_radius(metrics, rules, statements)
-    checks = [recovery(relevant, only_pods=metrics.only_pods), agreement(statements, kinds, measured, healthy_s)]
+    verified = recovery(relevant, only_pods=metrics.only_pods)
+    if verified.verdict == PASS and (unseen := _without_series(metrics)):
+        names = join_truncated([str(workload.app) for workload in unseen])
+        verified = replace(verified, message=f"{verified.message}; Prometheus has no series of {names} itself")
+    checks = [verified, agreement(statements, kinds, measured, healthy_s)]
     return Corroboration(source=metrics.source, observations=statements), checks
 
 
 def observations(metrics: Metrics, rules: Sequence[ErrorRatio]) -> list[PrometheusObservation]:
     period, apps = metrics.period, [workload.app for workload in metrics.workloads]
-    readiness = [recovered.readiness(period, workload) for workload in metrics.workloads]
-    if len(apps) > 1:
-        readiness = [replace(seen, name=f"{seen.name} of {app}") for seen, app in zip(readiness, apps, strict=True)]
+    unseen, only_pods_of = _without_series(metrics), apps if metrics.only_pods else ()
+    targets = recovered.targets(period, metrics.workloads, only_pods_of=only_pods_of, nodes=metrics.hit_nodes)
     return [
-        recovered.targets(
-            period, metrics.workloads, only_pods_of=apps if metrics.only_pods else (), nodes=metrics.hit_nodes
+        *([targets] if period.up_series or not metrics.scraped else []),
+        *(
+            replace(recovered.readiness(period, workload), name=_readiness_name(metrics, workload))
+            for workload in metrics.workloads
+            if workload.series or workload in unseen
         ),
-        *readiness,
+        *(scraped_pods.statement(period, workload) for workload in metrics.scraped if unseen or not workload.is_caller),
         *(errors.statement(metrics, rule) for rule in rules),
         recovered.etcd_leader(period, metrics.etcd_leaders),
     ]
@@ -73,11 +80,29 @@ def within_blast_radius(
     metrics: Metrics, rules: Sequence[ErrorRatio], statements: Sequence[PrometheusObservation]
 ) -> list[PrometheusObservation]:
     """Return the statements about what the fault can have hit. The others count neither for nor against a recovery."""
-    outside = set() if recovered.has_targets_in_blast_radius(metrics) else {recovered.TARGETS_STATEMENT}
+    outside: set[str] = set() if recovered.has_targets_in_blast_radius(metrics) else {recovered.TARGETS_STATEMENT}
     if metrics.only_pods or not metrics.hit_nodes.has_control_plane:
         outside.add(recovered.ETCD_LEADER_STATEMENT)
         outside.update(errors.name(rule) for rule in rules if rule.all.startswith("apiserver_"))
+    # One source is enough to confirm a workload, and its callers stand in for a workload without any.
+    verdicts = {statement.name: statement.verdict for statement in statements}
+    scraped = {workload.app: scraped_pods.name(workload) for workload in metrics.scraped}
+    for workload in metrics.workloads:
+        sources = {_readiness_name(metrics, workload), scraped.get(workload.app, "")}
+        if any(verdicts.get(name) == PASS for name in sources):
+            outside.update(name for name in sources if verdicts.get(name) not in (PASS, FAIL))
+    if any(workload.is_caller for workload in metrics.scraped):
+        outside.update(_readiness_name(metrics, workload) for workload in _without_series(metrics))
     return [statement for statement in statements if statement.name not in outside]
+
+
+def _readiness_name(metrics: Metrics, workload: ReadyPods) -> str:
+    return recovered.READINESS_STATEMENT + (f" of {workload.app}" if len(metrics.workloads) > 1 else "")
+
+
+def _without_series(metrics: Metrics) -> list[ReadyPods]:
+    scraped = {workload.app for workload in metrics.scraped}
+    return [workload for workload in metrics.workloads if not workload.series and workload.app not in scraped]
 
 
 def recovery(statements: Sequence[PrometheusObservation], *, only_pods: bool = False) -> Check:
@@ -85,7 +110,8 @@ def recovery(statements: Sequence[PrometheusObservation], *, only_pods: bool = F
     if failed := [statement for statement in statements if statement.verdict == FAIL]:
         return Check(name=RECOVERY_CHECK, verdict=FAIL, message=_describe(failed))
     passed = [statement.name for statement in statements if statement.verdict == PASS]
-    required = [seen for seen in statements if only_pods and seen.name.startswith(recovered.READINESS_STATEMENT)]
+    prefixes = (scraped_pods.STATEMENT, *([recovered.READINESS_STATEMENT] if only_pods else []))
+    required = [seen for seen in statements if seen.name.startswith(prefixes)]
     missing = [statement for statement in required if statement.verdict != PASS]
     if passed and not missing:
         return Check(name=RECOVERY_CHECK, verdict=PASS, message=f"back as before: {', '.join(passed)}")

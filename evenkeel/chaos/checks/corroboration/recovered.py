@@ -11,14 +11,15 @@ from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.history.metrics import HitNodes, Metrics, QueryPeriod, ReadyPods
 from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, PrometheusObservation
 from evenkeel.prometheus import ready_pods
-from evenkeel.prometheus.series import Series, are_concurrent, find_absence, host_of, scrape_interval
+from evenkeel.prometheus.pod_targets import LATE_SCRAPE_FACTOR
+from evenkeel.prometheus.series import Series, are_concurrent, counter_increases, find_absence, host_of, scrape_interval
 
 TARGETS_STATEMENT = "targets"
 READINESS_STATEMENT = "readiness"
 ETCD_LEADER_STATEMENT = "etcd leader"
 UP_METRIC = "up"
 ETCD_IS_LEADER_METRIC = "etcd_server_is_leader"
-LATE_SCRAPE_FACTOR = 1.5
+NO_FRESH_SAMPLES = "too few samples since the recovery"
 TOO_FEW_SAMPLES = "too few samples before the fault"
 
 
@@ -70,6 +71,8 @@ def targets(
     if incomplete_jobs:
         message = f"not all up again: {join_truncated(incomplete_jobs)}"
         return period.statement(TARGETS_STATEMENT, UP_METRIC, FAIL, message, interval_s, first_down_at)
+    if expected and not count_by_job(series for series in period.up_series if series.times_up(period.recovered)):
+        return period.statement(TARGETS_STATEMENT, UP_METRIC, UNKNOWN, NO_FRESH_SAMPLES)
     if first_down_at is None:
         message = f"all {len(before)} up throughout, as far as scrapes every {interval_s:.1f} s can tell"
         return period.statement(TARGETS_STATEMENT, UP_METRIC, PASS, message, interval_s)
@@ -98,7 +101,7 @@ def is_ambiguous(workload: ReadyPods) -> bool:
 def readiness(period: QueryPeriod, workload: ReadyPods) -> PrometheusObservation:
     query = workload.query
     if not workload.series:
-        message = f"no series shows the readiness of {workload.app}: scrape kube-state-metrics or /metrics/probes"
+        message = f"no series shows {workload.app}: scrape its pods, kube-state-metrics or /metrics/probes"
         return period.statement(READINESS_STATEMENT, query, NOT_APPLICABLE, message)
     if is_ambiguous(workload):
         return period.statement(READINESS_STATEMENT, query, UNKNOWN, ready_pods.TWIN_WORKLOADS)
@@ -111,7 +114,18 @@ def readiness(period: QueryPeriod, workload: ReadyPods) -> PrometheusObservation
     # counter, so Ready containers are counted instead of pods.
     containers = {series.labels.get("container") for series in workload.series}
     ready_containers, lag_s = ready_pods.count_ready(workload.series, interval_s, period.start, period.now)
-    return _ready(period, query, lag_s / 2, ready_containers, workload.replicas * len(containers))
+    desired = workload.replicas * len(containers)
+    seen = _ready(period, query, lag_s / 2, ready_containers, desired)
+    # A container counts as Ready for `lag_s` after its last probe, which may have been before the fault.
+    probed_since = sum(_has_risen_since_recovery(period, counter) for counter in workload.series)
+    if seen.verdict == PASS and probed_since < min(desired, ready_containers.at(period.injected) or 0):
+        return period.statement(READINESS_STATEMENT, query, UNKNOWN, NO_FRESH_SAMPLES)
+    return seen
+
+
+def _has_risen_since_recovery(period: QueryPeriod, counter: Series) -> bool:
+    rises = counter_increases(counter, period.injected)
+    return any(rise.at > period.recovered and (rise.previous_sample_at or rise.at) > period.injected for rise in rises)
 
 
 def _ready(
@@ -122,7 +136,7 @@ def _ready(
     if interval_s is None or not before:
         message = "no pod was seen Ready before the fault" if before == 0 else TOO_FEW_SAMPLES
         return period.statement(READINESS_STATEMENT, query, UNKNOWN, message)
-    if pods.times[-1] <= max(period.healthy or period.injected, period.recent_since(interval_s)):
+    if pods.times[-1] <= max(period.recovered, period.recent_since(interval_s)):
         return period.statement(
             READINESS_STATEMENT, query, UNKNOWN, f"not exported any more since {period.since(pods.times[-1]):+.1f} s"
         )
@@ -204,7 +218,7 @@ def _was_up(series: Series, at: float, interval_s: float) -> bool:
 
 def _of_surplus_pods(up: Sequence[Series], workload: ReadyPods) -> list[Series]:
     """The pods whose series end first are taken to be the surplus ones."""
-    own = [series for series in up if _is_pod_of(series, workload.app)]
+    own = [series for series in up if is_pod_of(series, workload.app)]
     pods = dict.fromkeys(series.labels["pod"] for series in sorted(own, key=lambda series: -series.times[-1]))
     surplus = list(pods)[workload.replicas :]
     return [series for series in own if series.labels["pod"] in surplus]
@@ -219,7 +233,7 @@ def _of_applications(up: Sequence[Series], apps: Sequence[Application]) -> list[
     def source(series: Series, label: str) -> tuple[str | None, str | None]:
         return series.labels.get("namespace"), series.labels.get(label)
 
-    own = [series for series in up if any(_is_pod_of(series, app) for app in apps)]
+    own = [series for series in up if any(is_pod_of(series, app) for app in apps)]
     jobs = {source(series, "job") for series in own}
     services = {(app.namespace, app.service or app.name) for app in apps}
     unnamed = (series for series in up if "pod" not in series.labels)
@@ -228,7 +242,7 @@ def _of_applications(up: Sequence[Series], apps: Sequence[Application]) -> list[
     ]
 
 
-def _is_pod_of(series: Series, app: Application) -> bool:
+def is_pod_of(series: Series, app: Application) -> bool:
     pattern = ready_pods.pod_pattern(re.escape(app.name), app.kind)
     in_namespace = series.labels.get("namespace", app.namespace) == app.namespace
     return in_namespace and bool(re.fullmatch(pattern, series.labels.get("pod", "")))

@@ -36,7 +36,7 @@ def sample_problem(period: QueryPeriod) -> str:
         return "it has no samples from the time of the experiment"
     if times[0] > period.injected:
         return "it has no samples from before the fault"
-    if times[-1] <= max(period.healthy or period.injected, period.recent_since(interval_s)):
+    if times[-1] <= max(period.recovered, period.recent_since(interval_s)):
         return f"it has scraped nothing since {period.since(times[-1]):+.1f} s"
     gap_start, gap_end = max(pairwise(times), key=lambda pair: pair[1] - pair[0])
     if gap_end - gap_start > max(RECENT_SCRAPES * interval_s, MAX_SCRAPE_GAP_S):

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -13,38 +14,62 @@ from evenkeel.base.confidentiality import redact
 from evenkeel.base.crash import reporting_crashes
 from evenkeel.base.profile import ErrorRatio
 from evenkeel.base.timing import clock
-from evenkeel.chaos.checks.corroboration import errors, recovered, reliability
+from evenkeel.chaos.checks.alerts import may_still_fire
+from evenkeel.chaos.checks.corroboration import errors, recovered, reliability, scraped_pods
 from evenkeel.chaos.checks.corroboration.corroborate import observations, within_blast_radius
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.context.monitoring import named_url, prometheus_for
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
-from evenkeel.chaos.history.metrics import ErrorCounts, HitNodes, Metrics, NoMetrics, QueryPeriod, ReadyPods
+from evenkeel.chaos.experiment.measuring import scraped
+from evenkeel.chaos.history.metrics import (
+    AlertHistory,
+    ErrorCounts,
+    HitNodes,
+    Metrics,
+    NoMetrics,
+    QueryPeriod,
+    ReadyPods,
+    ScrapedWorkload,
+)
 from evenkeel.chaos.history.observer import AppPod
 from evenkeel.chaos.history.poll_history import NEVER
-from evenkeel.chaos.result import FAIL
+from evenkeel.chaos.result import FAIL, UNKNOWN, PrometheusObservation
 from evenkeel.chaos.safety.interrupt import Interrupted, graceful_shutdown
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError, resource_path
 from evenkeel.kube.snapshot.snapshot import Unreadable
-from evenkeel.prometheus import ready_pods
+from evenkeel.prometheus import alerts, ready_pods
 from evenkeel.prometheus.client import Prometheus, PrometheusError
-from evenkeel.prometheus.own_series import ClusterFacts, OwnSeries, identify
-from evenkeel.prometheus.series import ClockOffset, Series, most_frequently_scraped, scrape_interval
+from evenkeel.prometheus.own_series import NO_OWN_TARGET, ClusterFacts, OwnSeries, identify
+from evenkeel.prometheus.pod_targets import PodIdentity, interval_of, with_usual_labels
+from evenkeel.prometheus.series import ClockOffset, Series, most_frequently_scraped
 lazy from evenkeel.audit.lifecycle.watched_metrics import InvalidExpression, metric_name, parse_expression
 lazy from evenkeel.prometheus.syntax import VectorSelector
 
 logger = logging.getLogger("evenkeel.experiments")
 
 SCRAPE_MARGIN_S = 10.0  # Prometheus gets two scrape intervals plus this margin to show a recovery
-MAX_SCRAPE_WAIT_S = 75.0  # the longest wait for scrapes after the recovery; enough for a 30 s scrape interval
-MAX_LOOKBACK_S = 180.0  # three scrapes at Prometheus' default interval
+MAX_SCRAPE_WAIT_S = 135.0  # the longest wait for scrapes after the recovery; enough for a 60 s scrape interval
+MAX_FIRST_WAIT_S = 75.0  # before the first look; enough for one such scrape
+ALERT_POLL_S = 2.0
 MIN_SCRAPES = 4  # a ratio is computed over at least this many scrapes
 
 
 class UnusableMetricsError(PrometheusError):
     """Prometheus responds, but its data can't be attributed to this experiment."""
+
+
+class _Targets(NamedTuple):
+    """This cluster's scrape targets. `period` has those that are no pods of the `workloads`."""
+
+    period: QueryPeriod
+    workloads: Sequence[ScrapedWorkload]
+    own: OwnSeries
+    hit_nodes: HitNodes
+    interval_s: float  # between two scrapes; 0 if it is unknown
+    sample_problem: str
 
 
 def verify_recovery(run: ExperimentRun, *, next_fault: float = NEVER, max_wait_s: float = MAX_SCRAPE_WAIT_S) -> None:
@@ -75,22 +100,23 @@ def read(
         run.interrupted = True
         return NoMetrics(source=address, reason=f"interrupted by {signal}", responded=False, named_by_user=True)
     except PrometheusError as error:
-        logger.warning("not corroborated: %s", error)
+        responded = isinstance(error, UnusableMetricsError)
+        logger.log(logging.INFO if responded else logging.WARNING, "not corroborated: %s", error)
         return NoMetrics(
             source=address,
             reason=str(error),
-            responded=isinstance(error, UnusableMetricsError),
+            responded=responded,
             named_by_user=bool(named_url(run.settings, run.profile)),
         )
 
 
 def _await_recovery(
     prometheus: Prometheus, run: ExperimentRun, probed_until: float, next_fault: float, max_wait_s: float
-) -> Metrics:
+) -> Metrics | NoMetrics:
     """Query Prometheus two scrapes after the recovery, and again for a limited time while it doesn't show that yet.
 
     Series that still show no recovery are returned, unless another fault may explain them. Raises
-    `UnusableMetricsError` if they can't be trusted, as when Prometheus monitors another cluster or a clock has jumped.
+    `UnusableMetricsError` if not even its alerts can be trusted, as when it mixes up clusters or a clock has jumped.
     """
     rules, context = run.profile.corroboration.errors, run.context
     started = clock.now()
@@ -99,45 +125,104 @@ def _await_recovery(
     with _reading_cluster(prometheus):
         replicas = _replicas(context)
     # This first query only finds the scrape interval, from which the waiting times follow.
-    period = _period(run, first_offset, probed_until, next_fault, MAX_LOOKBACK_S)
-    period, _, _ = _read_targets(prometheus, run, replicas, period)
-    interval_s = scrape_interval(period.up_series) or 0.0
+    period = _period(run, first_offset, probed_until, next_fault, scraped.MAX_LOOKBACK_S)
+    interval_s = _read_targets(prometheus, run, replicas, period, next_fault).interval_s
     catch_up_s = 2 * interval_s + SCRAPE_MARGIN_S
     until_second_scrape_s = 0.0 if period.healthy is None else period.healthy + 2 * interval_s - period.now
-    clock.sleep(max(reliability.MIN_CLOCK_COMPARISON_GAP_S, min(until_second_scrape_s, max_wait_s)))
+    clock.sleep(max(reliability.MIN_CLOCK_COMPARISON_GAP_S, min(until_second_scrape_s, max_wait_s, MAX_FIRST_WAIT_S)))
+    unreliable = f"the metrics of {prometheus.address} can't be relied on"
     while True:
         offset = prometheus.clock()
         # This is how far this machine's wall clock has jumped since the run began.
         clock_step_s = clock.unix_time() - run.clock.to_unix_time(clock.now())
         period = _period(run, offset, probed_until, next_fault, lookback_s=catch_up_s)
-        period, own, hit_nodes = _read_targets(prometheus, run, replicas, period)
-        problem = reliability.clock_problem(first_offset, offset, clock_step_s)
+        targets = _read_targets(prometheus, run, replicas, period, next_fault)
+        if problem := reliability.clock_problem(first_offset, offset, clock_step_s):
+            raise UnusableMetricsError(f"{unreliable}: {problem}")
         timed_out = clock.now() - started > min(catch_up_s, max_wait_s)
         # A pod that was just deleted looks like one of another cluster until its series end.
-        sample_problem = own.problem or reliability.sample_problem(period)
-        if problem or (sample_problem and timed_out):
-            raise UnusableMetricsError(
-                f"the metrics of {prometheus.address} can't be relied on: {problem or sample_problem}"
-            )
-        metrics = Metrics(
-            source=prometheus.address,
-            period=period,
-            only_pods=context.only_pods,
-            hit_nodes=hit_nodes,
-            workloads=[_ready_pods(prometheus, period, own, app, count) for app, count in replicas.items()],
-            errors={errors.query(rule): _error_counts(prometheus, period, _narrowed(rule, own)) for rule in rules},
-            etcd_leaders=_samples(prometheus, period, own.narrow(recovered.ETCD_IS_LEADER_METRIC)),
-        )
+        problem = targets.own.problem or ("" if targets.workloads else targets.sample_problem)
+        if problem and timed_out:
+            # Without all of its samples, an alert that did not fire proves nothing.
+            if problem != NO_OWN_TARGET:
+                raise UnusableMetricsError(f"{unreliable}: {problem}")
+            result: Metrics | NoMetrics = _unusable(prometheus, f"{unreliable}: {problem}")
+            break
+        result = metrics = _metrics(prometheus, run, targets, replicas)
         # The cluster was seen to be healthy again, but the series don't show that yet.
-        lags_behind_cluster = period.healthy is not None and any(
-            seen.verdict == FAIL for seen in within_blast_radius(metrics, rules, observations(metrics, rules))
-        )
+        statements = [] if period.healthy is None else observations(metrics, rules)
+        lags_behind_cluster = any(seen.verdict == FAIL for seen in within_blast_radius(metrics, rules, statements))
         has_other_fault = run.is_nested or next_fault < run.times.healthy + catch_up_s
         if lags_behind_cluster and timed_out and has_other_fault:
-            raise UnusableMetricsError("another fault was in place before Prometheus could show the recovery")
-        if timed_out or not (sample_problem or lags_behind_cluster):
-            return metrics
+            result = _unusable(prometheus, "another fault was in place before Prometheus could show the recovery")
+        if timed_out or not (problem or lags_behind_cluster or any(map(_lacks_scrapes, statements))):
+            break
         clock.sleep(max(1.0, min(interval_s, 5.0)))
+    return replace(result, alerts=_await_alerts(prometheus, run, targets, offset, next_fault, started + max_wait_s))
+
+
+def _unusable(prometheus: Prometheus, reason: str) -> NoMetrics:
+    return NoMetrics(source=prometheus.address, reason=reason, responded=True, named_by_user=False)
+
+
+def _lacks_scrapes(seen: PrometheusObservation) -> bool:
+    is_of_pods = seen.name.startswith(scraped_pods.STATEMENT)
+    return seen.verdict == UNKNOWN and (is_of_pods or seen.message == recovered.NO_FRESH_SAMPLES)
+
+
+def _metrics(
+    prometheus: Prometheus, run: ExperimentRun, targets: _Targets, replicas: Mapping[Application, int]
+) -> Metrics:
+    period, own, rules = targets.period, targets.own, run.profile.corroboration.errors
+    metrics = Metrics(
+        source=prometheus.address,
+        period=period,
+        only_pods=run.context.only_pods,
+        hit_nodes=targets.hit_nodes,
+        workloads=[_ready_pods(prometheus, period, own, app, count) for app, count in replicas.items()],
+        scraped=targets.workloads,
+        errors={errors.query(rule): _error_counts(prometheus, period, _narrowed(rule, own)) for rule in rules},
+        etcd_leaders=_samples(prometheus, period, own.narrow(recovered.ETCD_IS_LEADER_METRIC)),
+    )
+    if not targets.sample_problem:
+        return metrics
+    # The fault may have taken away all targets for a while. Only the check of the pods needs no unbroken series.
+    workloads = [replace(workload, series=()) for workload in metrics.workloads]
+    return replace(metrics, period=replace(period, up_series=()), workloads=workloads, etcd_leaders=())
+
+
+def _await_alerts(
+    prometheus: Prometheus, run: ExperimentRun, targets: _Targets, offset: ClockOffset, next_fault: float, until: float
+) -> AlertHistory | None:
+    """Return the alerts, or None if they can't be read. While a required one may still fire, wait up to `until`."""
+    rules = None
+    with suppress(PrometheusError):  # a server that only stores the series of others may not have this endpoint
+        rules = prometheus.alert_rules()
+    intervals_s = {rule.name: rule.interval_s for rule in rules or () if rule.interval_s}
+    required = run.profile.required_alerts(run.fault.id)
+    default_s = alerts.DEFAULT_EVALUATION_INTERVAL_S
+    evaluation_s = max((intervals_s.get(name, default_s) for name in required or intervals_s), default=default_s)
+    lookback_s = 2 * max([default_s, *intervals_s.values()])
+    while True:
+        period = _period(run, offset, NEVER, next_fault, lookback_s)
+        try:
+            found = prometheus.samples(alerts.METRIC, period.now, period.now - period.start)
+        except PrometheusError as error:
+            logger.info("no alerts were read: %s", error)
+            return None
+        # The expression of an alert may have dropped the label of the cluster.
+        own = [each for each in found if all(each.labels.get(k, v) == v for k, v in targets.own.labels.items())]
+        history = AlertHistory(
+            injected=period.injected,
+            due=period.recovered + targets.interval_s + evaluation_s,
+            until=period.now,
+            activations=alerts.activations(own, intervals_s),
+            rules=None if rules is None else sorted({rule.name for rule in rules}),
+        )
+        if clock.now() >= until or not any(may_still_fire(history, name) for name in required):
+            return history if found or rules is not None else None
+        progress.report(f"waiting for the alert {', '.join(required)}")
+        clock.sleep(ALERT_POLL_S)
 
 
 @contextmanager
@@ -151,14 +236,28 @@ def _reading_cluster(prometheus: Prometheus) -> Iterator[None]:
 
 
 def _read_targets(
-    prometheus: Prometheus, run: ExperimentRun, apps: Collection[Application], period: QueryPeriod
-) -> tuple[QueryPeriod, OwnSeries, HitNodes]:
-    up = prometheus.samples(recovered.UP_METRIC, period.now, period.now - period.start)
+    prometheus: Prometheus,
+    run: ExperimentRun,
+    replicas: Mapping[Application, int],
+    period: QueryPeriod,
+    next_fault: float,
+) -> _Targets:
+    up = with_usual_labels(prometheus.samples(recovered.UP_METRIC, period.now, period.now - period.start))
     with _reading_cluster(prometheus):
-        facts = _facts(run, apps)
+        pods = scraped.read_pods(run) if next_fault == NEVER else run.pods_when_healthy
+        facts = _facts(run, replicas)
     own = identify(prometheus, facts, up, period.start, period.now)
-    own_up = most_frequently_scraped(_redacted(filter(own.includes, up)))
-    return replace(period, up_series=own_up), own, _hit_nodes(run, facts.nodes or ())
+    own_up = _redacted(filter(own.includes, up))
+    workloads, others = scraped.split(run, own_up, pods, replicas)
+    frequent = most_frequently_scraped(own_up)
+    return _Targets(
+        period=replace(period, up_series=most_frequently_scraped(others)),
+        workloads=workloads,
+        own=own,
+        hit_nodes=_hit_nodes(run, facts.nodes or ()),
+        interval_s=interval_of(frequent) or 0.0,
+        sample_problem=reliability.sample_problem(replace(period, up_series=frequent)),
+    )
 
 
 def _facts(run: ExperimentRun, apps: Collection[Application]) -> ClusterFacts:
@@ -171,6 +270,7 @@ def _facts(run: ExperimentRun, apps: Collection[Application]) -> ClusterFacts:
         pods=[pod for path in paths for pod in context.rest.items(path, Pod)],
         nodes=None if context.cluster.confined_to else context.nodes(),
         former_pods={*run.victim.uids, *(pod.uid for pod in observed)},
+        earlier_pods=[PodIdentity.of(pod) for pods in run.pods_before.values() for pod in pods],
     )
 
 
@@ -188,8 +288,7 @@ def _hit_nodes(run: ExperimentRun, now: Sequence[Node]) -> HitNodes:
 
 
 def _replicas(context: ExperimentContext) -> Mapping[Application, int]:
-    hit = [app for app in context.all_applications if app not in context.bystanders] or context.applications[:1]
-    return {app: desired_replicas(context.about(app).workload()) for app in hit}
+    return {app: desired_replicas(context.about(app).workload()) for app in scraped.hit_applications(context)}
 
 
 def _period(

@@ -275,6 +275,8 @@ class Executor:
         outermost, *inner = experiments.prepare(application, fault, settings, remaining_s)
         blocks = [self._block(outermost, partial(self._limited_calls, application, fault))]
         blocks += [self._block(prepared, None) for prepared in inner]
+        affected = (application.services.get(name) for name in sorted(application.affected(fault)))
+        blocks[0].run.callers = [service.app for service in affected if service and not service.unsupported_reason]
         measured = None
         if experiments.needs_own_probes(fault, settings):
             measured = MeasuredBlock(blocks[0], lambda run: probe_plan.at_half_rate(probe_plan.of_applications(run)))
