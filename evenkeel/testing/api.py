@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from signal import Signals
@@ -18,6 +18,7 @@ from evenkeel.audit.expect import Expect
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.pytest_options import is_set, usable_flag
 from evenkeel.base.result.model import Experiment, Verdict
+from evenkeel.base.wording import printable
 from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.clients.functions.caller import name_of
 from evenkeel.chaos.clients.functions.read_back import ReadBack
@@ -67,6 +68,7 @@ lazy from evenkeel.chaos.clients.functions import journeys
 lazy from evenkeel.chaos.experiment.measured_block import MeasuredBlock
 lazy from evenkeel.chaos.faults.changes.patch import Patch
 lazy from evenkeel.chaos.faults.pods.process_signal import ProcessChoice, ProcessSignal
+lazy from evenkeel.chaos.load import autoscaler_states
 lazy from evenkeel.chaos.load.scenario import PROBES_VARIANT
 lazy from evenkeel.testing import changes, controls, load_outcome
 lazy from evenkeel.testing.load_outcome import LoadOutcome
@@ -503,7 +505,8 @@ class Chaos:
         without a failed request.
 
         Omitted arguments come from pytest's options, and then from `traffic` in the policy. The timeout of a request
-        also comes from `traffic`.
+        also comes from `traffic`. If the test fails, its report shows what the autoscalers in the application's
+        namespace saw and decided during the block.
 
         Args:
             locustfile: The path of the locustfile, relative to the test's file.
@@ -521,7 +524,26 @@ class Chaos:
         traffic = locustfiles.configured(settings, settings.load_profile())
         assert traffic is not None
         self._connect_policy()
-        return self._client(LocustClient(traffic, locustfiles.default_host(settings)))
+        client = LocustClient(traffic, locustfiles.default_host(settings))
+        return self._with_check.expect(f"client {client.name}", self._with_autoscalers(client))
+
+    @contextmanager
+    def _with_autoscalers(self, client: Client) -> Iterator[Client]:
+        __tracebackhide__ = True
+        with ExitStack() as stack:
+            states = []
+            with suppress(ClusterError):  # Locust needs no cluster
+                profile = self._settings.load_profile()
+                namespaces = {name.partition("/")[0] for name in (*profile.addressed_services, *profile.probes)}
+                namespaces |= {aiming.namespace(self._settings, None, self._run_names_app()), *profile.night.namespaces}
+                rest = Rest.for_cluster(self._settings.open_cluster())
+                states = stack.enter_context(autoscaler_states.watching(rest, namespaces))
+            try:
+                with running(client, self._clients, self._faults):
+                    yield client
+            finally:
+                if lines := list(map(autoscaler_states.line, autoscaler_states.shortened(states[:]))):
+                    self._request.node.add_report_section("call", "autoscalers", printable("\n".join(lines)))
 
     def restarts(self, app: str) -> int:
         """Return the sum of the container restart counts of an application's current pods.
@@ -696,8 +718,9 @@ class Chaos:
         Args:
             name: A name from `evenkeel explain load`.
             variant: The variant of the load test. Two variants of `autoscaling` test your own application instead of
-                deploying a service. `own` sends the load to `app` at `--app-url`. `probes` sends the policy's requests
-                or runs the run's locustfile, and needs a cluster that Evenkeel has created.
+                deploying a service. `own` sends the load to `app` at `--app-url`, or else to its Service in the
+                policy's `probes` or `addresses`. `probes` sends the policy's requests or runs the run's locustfile,
+                with more and more users up to `traffic.max_users`.
             rates: For `autoscaling`, the requests per second outside the peak and during the peak.
             app: For the variants `own` and `probes`, the Deployment as NAMESPACE/NAME. The default is the application
                 of `--app`.

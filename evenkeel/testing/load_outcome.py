@@ -55,7 +55,7 @@ class LoadOutcome:
 
     @property
     def seen_by_prometheus(self) -> bool:
-        """Whether a Prometheus had metrics about the readiness of the pods, so that it could confirm the scaling."""
+        """Whether a Prometheus had series of the pods or of their readiness, so that it could confirm the scaling."""
         return any(figure.name.startswith("prometheus-") and figure.budget is not None for figure in self.figures)
 
     failed_requests = Named(figure, "errors")
@@ -104,7 +104,7 @@ def run(request: Request, name: str, variant: str, rates: Rates | None, settings
     is_shared = control_id in catalogue.find_scenario(name).controls
     results = request.config.stash.setdefault(_SHARED_RESULTS, {}) if is_shared else {}
     if (name, variant, rates) not in results:
-        results[name, variant, rates] = runner.run(name, settings, variant, rates)
+        results[name, variant, rates] = runner.run(name, settings, variant, rates, not control_id)
     result = results[name, variant, rates]
     request.node.user_properties.append((LOAD_REPORT_PROPERTY, msgspec.to_builtins(result)))
     figures = [figure for figure in result.metrics if not is_shared or figure.control == control_id]
@@ -112,6 +112,8 @@ def run(request: Request, name: str, variant: str, rates: Rates | None, settings
         _evaluate(result, figures, expect)
     elif result.verdict != Verdict.PASS:
         pytest.fail(result_text(result), pytrace=False)
+    else:  # pytest shows it if an assertion on the outcome fails
+        request.node.add_report_section("call", "evenkeel", result_text(result))
     return LoadOutcome(result, figures, expect)
 
 
@@ -124,6 +126,8 @@ def _evaluate(result: Load, figures: list[LoadMetric], expect: Expect) -> None:
         return
     if result.verdict == Verdict.UNKNOWN:
         expect.unknown(f"{result.name}: {result.reason}", result.reason_code)
+    if result.verdict == Verdict.FAIL and not result.metrics:  # a stop condition has ended it
+        expect(result.target, False, result.reason)
     for figure in figures:
         subject = _subject(result, figure.name)
         if figure.budget is None:

@@ -34,6 +34,8 @@ def _shared_turns(requests: str) -> cycle[dict[str, Any]]:
 class ProbesUser(PacedUser):
     """Like a probe, it keeps no cookie and follows no redirect, which could lead to a real system."""
 
+    insecure = False  # its requests may hold credentials
+
     def on_start(self) -> None:
         agent = self.client.client
         agent.cookiejar = None

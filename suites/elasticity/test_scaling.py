@@ -175,9 +175,10 @@ def test_unschedulable_pods_trigger_a_new_node(chaos: Chaos) -> None:
     set="complete",
 )
 def test_own_autoscalers_follow_the_load(chaos: Chaos, workloads: Workloads, expect: Expect) -> None:
-    """`evenkeel run --environment` runs this control. For each Deployment with an autoscaler on CPU, Locust sends the
-    policy's `probes`, or runs your locustfile, with more users until the CPU target is exceeded. The objectives are
-    those of ELA-01 and ELA-02. The control applies only on a cluster that Evenkeel has created.
+    """For each Deployment with an autoscaler on CPU, Locust sends the policy's `probes`, or runs your locustfile, with
+    more users until the CPU target is exceeded. The objectives are those of ELA-01 and ELA-02. On an existing cluster,
+    the policy must permit the namespace, the users stay within `traffic.max_users`, the stop conditions end the load,
+    and the autoscaler is not changed.
     """
     surges = []
     for workload in workloads.replicated_nonzero():

@@ -7,8 +7,8 @@ from xml.etree import ElementTree
 
 import msgspec
 
-from evenkeel.base.result.loads import Load
-from evenkeel.base.result.model import Run
+from evenkeel.base.result.loads import AutoscalerState, Load
+from evenkeel.base.result.model import Alert, Run
 from evenkeel.report import html, load_chart, wording
 from tests.report.example_load import autoscaling_load, isolation_load
 
@@ -71,3 +71,12 @@ def test_malicious_names_are_escaped_in_the_chart(hostile: Run) -> None:
     assert "<img" not in page
     for load in hostile.loads:
         ElementTree.fromstring(str(load_chart.draw(load)))
+
+
+def test_html_report_shows_the_autoscaler_of_a_load_test_and_the_alerts_of_a_fault(run: Run) -> None:
+    state = AutoscalerState(t_s=9, name="web", metrics="cpu 240% (target 60%)", conditions="ScalingLimited=True")
+    load = msgspec.structs.replace(run.loads[0], autoscaler=[state])
+    fault = msgspec.structs.replace(run.experiments[0], alerts=[Alert(name="TargetDown", pending_s=5)])
+    page = html.render(msgspec.structs.replace(run, loads=[load], experiments=[fault, *run.experiments[1:]]))
+    for text in ("cpu 240% (target 60%)", "ScalingLimited=True", "TargetDown", "did not fire"):
+        assert text in page

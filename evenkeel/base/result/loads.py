@@ -35,6 +35,17 @@ class LoadEvent(Struct, kw_only=True, frozen=True):
     what: str = ""
 
 
+class AutoscalerState(Struct, kw_only=True, frozen=True):
+    """What a HorizontalPodAutoscaler showed from one moment of a load test on."""
+
+    t_s: Annotated[float, Meta(description="seconds since the load test's `zero`")]
+    name: str
+    metrics: Annotated[str, Meta(examples=["cpu 85% (target 60%)"])] = ""
+    replicas: int | None = None
+    desired_replicas: int | None = None
+    conditions: Annotated[str, Meta(examples=["ScalingActive=False (FailedGetResourceMetric)"])] = ""
+
+
 class Traffic(Struct, kw_only=True, frozen=True):
     """The traffic that Locust was configured to generate."""
 
@@ -114,6 +125,7 @@ class Load(Struct, kw_only=True):
     events: list[LoadEvent] = field(default_factory=list, name="moments")
     metrics: list[LoadMetric] = field(default_factory=list, name="figures")
     series: list[Series] = []
+    autoscaler: Annotated[list[AutoscalerState], Meta(description="one for each change")] = []
 
     @property
     def seconds(self) -> Seconds:

@@ -12,6 +12,7 @@ import psutil
 import urllib3
 from msgspec.structs import replace
 
+from evenkeel.base import progress
 from evenkeel.base.crash import raise_if_crash
 from evenkeel.base.profile import Profile
 from evenkeel.base.timing import clock
@@ -26,6 +27,7 @@ from evenkeel.chaos.load.load_block import LoadTestError, around_fault
 from evenkeel.chaos.load.recording import LoadRecording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import SampledDeployment, Sampler, sample_workload
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
+from evenkeel.chaos.load.scenario import USER_VARIANTS
 from evenkeel.chaos.load.traffic import LoadTraffic, Rates, RunningTraffic, stop_traffic
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.safety_session import SafetySession
@@ -76,6 +78,19 @@ class LoadContext:
     scaling: ScalingSettings = field(default_factory=ScalingSettings)
     samplers: dict[str, Sampler] = field(default_factory=dict)  # by track
     traffic: dict[str, RunningTraffic] = field(default_factory=dict)
+    _phase: str = ""
+    _reported: str = ""
+
+    def report(self, phase: str = "") -> None:
+        """Show a new phase, or the current one again if the number of pods has changed."""
+        self._phase = phase or self._phase
+        samples = next((sampler.samples for sampler in self.samplers.values()), [])
+        message = self._phase
+        if latest := next((sample for sample in reversed(samples) if not sample.read_error), None):
+            message += f"; {latest.ready} of {latest.desired_replicas} replicas are Ready"
+        if self._phase and message != self._reported:
+            self._reported = message
+            progress.report(message)
 
     def node_port_url(self, port_index: int = 0) -> str:
         return node_port_url(self.cluster, port_index)
@@ -151,7 +166,9 @@ class LoadContext:
 
         Raises `TrafficError` if it exceeds a limit or does not start.
         """
-        traffic.check(self.settings.app_url)
+        # The host of a user's service comes from the options or the policy. A copy on kind is not the system they name.
+        is_named = self.variant in USER_VARIANTS and not self.cluster.disposable
+        traffic.check(traffic.host if is_named else self.settings.app_url)
         self.safety.guard.check()
         locust = self.traffic[track] = RunningTraffic(traffic)
         began = psutil.Process(locust.pid).create_time()
@@ -159,6 +176,11 @@ class LoadContext:
         self.record_rollback(rollback(stop_traffic, description, args={"pid": locust.pid, "began": began}))
         locust.wait_started()
         return locust
+
+    def end_traffic(self) -> None:
+        """End every Locust process. Unlike `stop`, this may be called from any thread."""
+        for locust in list(self.traffic.values()):
+            locust.terminate()
 
     def workload(self, deployment: str, **sampling: Any) -> SampledDeployment:
         return SampledDeployment(namespace=self.namespace, deployment=deployment, **sampling)

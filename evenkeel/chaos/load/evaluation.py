@@ -6,6 +6,7 @@ from collections.abc import Mapping
 
 from evenkeel.base.result.loads import Load, LoadMetric
 from evenkeel.base.wording import printable
+from evenkeel.chaos.load import autoscaler_states
 from evenkeel.chaos.load.recording import END_OF_TIME, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.scaling_objectives import Waits, describe_sum, total_s
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN
@@ -119,7 +120,9 @@ def result_text(result: Load) -> str:
     for figure in result.metrics:
         label = figure.verdict if figure.budget is not None else "seen"
         lines.append(f"  {label:8} {figure.control} {explain(figure)}")
-    lines += [f"  {moment.t_s:+8.2f} s {moment.kind}: {moment.what}" for moment in result.events]
+    timeline = [(moment.t_s, f"{moment.t_s:+8.2f} s {moment.kind}: {moment.what}") for moment in result.events]
+    timeline += [(state.t_s, autoscaler_states.line(state)) for state in autoscaler_states.shortened(result.autoscaler)]
+    lines += [f"  {line}" for _, line in sorted(timeline, key=lambda entry: entry[0])]
     for series in result.series:
         if series.traffic is not None:
             usage = series.generator

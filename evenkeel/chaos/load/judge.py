@@ -56,6 +56,12 @@ def judge(history: History, policy: Profile) -> Load:
         reason=f"all {len(record.checks)} within their limits" if decision.verdict == PASS else decision.reason,
         metrics=figures,
         series=series,
+        autoscaler=[
+            replace(sample.autoscaler, t_s=round(sample.at - origin, 2))
+            for track in recording.tracks
+            for sample in track.workload_samples
+            if sample.autoscaler is not None
+        ],
         time_origin=history.clock.format_timestamp(origin) if series else None,
         events=[LoadEvent(t_s=round(mark.at - origin, 2), kind=mark.kind, what=mark.what) for mark in marks],
     )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import secrets
-from contextlib import ExitStack
+from contextlib import ExitStack, nullcontext
 from functools import partial
 from pathlib import Path
 
@@ -18,6 +18,7 @@ from evenkeel.chaos.clients import access
 from evenkeel.chaos.clients.traffic import preflight as traffic_preflight
 from evenkeel.chaos.clients.traffic.locustfile import LocustfileError
 from evenkeel.chaos.clients.traffic.objectives import ObjectiveError
+from evenkeel.chaos.context.application import DEPLOYMENT, Application
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.block import Block
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
@@ -28,7 +29,7 @@ from evenkeel.chaos.history.fault_times import FaultTimes
 from evenkeel.chaos.history.history import ClusterEvents, History, client_keys, judging_keys
 from evenkeel.chaos.history.locust_recording import LocustRun
 from evenkeel.chaos.history.record import ExperimentRecord
-from evenkeel.chaos.load import catalogue
+from evenkeel.chaos.load import catalogue, own_service, safeguards
 from evenkeel.chaos.load.catalogue import UsageError
 from evenkeel.chaos.load.context import SERVICE_UNDER_TEST, LoadContext, NotApplicableError, node_port_url
 from evenkeel.chaos.load.judge import judge, request_limit
@@ -37,15 +38,16 @@ from evenkeel.chaos.load.operations import LedgerError
 from evenkeel.chaos.load.recording import LoadRecording
 from evenkeel.chaos.load.scenario import OWN_SERVICE_VARIANT, PROBES_VARIANT, USER_VARIANTS, LoadScenario
 from evenkeel.chaos.load.traffic import Rates, TrafficError
-from evenkeel.chaos.result import UNKNOWN, timestamp
+from evenkeel.chaos.result import FAIL, UNKNOWN, Check, timestamp
 from evenkeel.chaos.safety import temporary_namespace
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
-from evenkeel.chaos.safety.preflight import Permission
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission
 from evenkeel.chaos.safety.rollback import RollbackError
 from evenkeel.chaos.safety.state import state_directory
 from evenkeel.kube.clusters.cluster import ClusterError
 
+ONLY_DEPLOYMENTS = "only a HorizontalPodAutoscaler of a Deployment is driven"
 OBSERVE_PERMISSIONS = (
     Permission("get", "deployments", "apps"),
     Permission("list", "horizontalpodautoscalers", "autoscaling"),
@@ -62,23 +64,29 @@ DEPLOY_PERMISSIONS = (
 )
 
 
-def run(name_or_control: str, settings: Settings, variant: str = "", rates: Rates | None = None) -> Result:
+def run(
+    name_or_control: str, settings: Settings, variant: str = "", rates: Rates | None = None, is_named: bool = True
+) -> Result:
     """Run a load test, and once more if it has no verdict because other work starved the machine.
+
+    `is_named` says whether the user has chosen the application. Otherwise the policy must permit its namespace.
 
     Raises:
         UsageError: The test or its variant is unknown, it can't use `rates`, or disruption is not permitted.
         ClusterError: The cluster can't be reached.
         ValueError: The profile, the locustfile or an objective is invalid.
     """
-    first, starved = _attempt(name_or_control, settings, variant, rates)
+    first, starved = _attempt(name_or_control, settings, variant, rates, is_named)
     if not starved:
         return first
     progress.report("the machine was starved; trying once more")
-    second, _ = _attempt(name_or_control, settings, variant, rates)
+    second, _ = _attempt(name_or_control, settings, variant, rates, is_named)
     return msgspec.structs.replace(second, repeated=True, reason=f"{second.reason} (first attempt: {first.reason})")
 
 
-def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rates | None) -> tuple[Result, bool]:
+def _attempt(
+    name_or_control: str, settings: Settings, variant: str, rates: Rates | None, is_named: bool
+) -> tuple[Result, bool]:
     """Run a load test once. Return its result, and whether a lack of CPU on the machine prevented a verdict.
 
     An expected error in the scenario is not raised: it is recorded in the history, which is saved and judged.
@@ -95,20 +103,22 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
         raise UsageError(
             "a load test sends traffic to the cluster and changes its objects: permit it with --allow-disruption"
         )
-    own_service = variant in USER_VARIANTS
-    if variant == OWN_SERVICE_VARIANT and not settings.app_url:
-        raise UsageError(
-            "to run a load test against your own service, give both --app-url URL and --app NAMESPACE/DEPLOYMENT"
-        )
-    block = Block(
-        without_fault(scenario.name, settings, OBSERVE_PERMISSIONS + (() if own_service else DEPLOY_PERMISSIONS))
-    )
+    is_users = variant in USER_VARIANTS
+    if variant == OWN_SERVICE_VARIANT and not (settings.app_url or own_service.names_any(settings.load_profile())):
+        raise UsageError(f"to run a load test against your own service, {own_service.NO_ADDRESS}")
+    app = _application(settings) if is_users else None
+    permissions = OBSERVE_PERMISSIONS + DEPLOY_PERMISSIONS
+    if app is not None:
+        # A confined run accepts only permissions with the placeholder, and puts its own namespace there.
+        namespace = APP_NAMESPACE if settings.open_cluster().confined_to else app.namespace
+        permissions = tuple(msgspec.structs.replace(right, namespace=namespace) for right in OBSERVE_PERMISSIONS)
+    block = Block(without_fault(scenario.name, settings, permissions))
     cluster = block.run.context.cluster
     described = Experiment(
         name=scenario.name,
         title=scenario.title,
         variant=variant,
-        target=str(settings.app) if own_service else "",
+        target=str(settings.app) if is_users else "",
         driver=cluster.provider,
         verdict=UNKNOWN,
         started=timestamp(clock.unix_time()),
@@ -117,8 +127,11 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     cpu_usage = [cluster.cpu_usage()]
     times, record, recording, locust = FaultTimes(), ExperimentRecord(), LoadRecording(), None
     try:
-        # A run that is confined to one namespace skips this check, because `around_scenario` refuses it anyway.
-        if not (variant == OWN_SERVICE_VARIANT or cluster.confined_to):
+        if is_users:
+            if app is None or (variant == PROBES_VARIANT and app.kind != DEPLOYMENT):
+                raise NotApplicableError(ONLY_DEPLOYMENTS)
+            safeguards.require_consent(app, block.run.profile, cluster, is_named=is_named)
+        elif not cluster.confined_to:  # `around_scenario` refuses a confined run
             # This raises unless Evenkeel created the cluster, so that no shared database gets a flood of writes.
             node_port_url(cluster)
         with around_scenario(block):
@@ -126,7 +139,8 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
             context.rates = rates
             described.target = described.target or f"{context.namespace}/{SERVICE_UNDER_TEST}"
             try:
-                locust = _run_beside_own_traffic(block.run, scenario, context, times)
+                with safeguards.stopping(block.run, context) if is_users else nullcontext():
+                    locust = _run_beside_own_traffic(block.run, scenario, context, times)
                 if lapse := access.describe_lapse(context.rest, times.started):
                     record = ExperimentRecord(problems=(lapse,))
             finally:
@@ -139,6 +153,11 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     except (ClusterError, TrafficError, LedgerError, GuardError, JournalError, RollbackError) as error:
         described.reason_code = block.history.experiment.reason_code
         record = ExperimentRecord(problems=(f"{type(error).__name__.removesuffix('Error')}: {error}",))
+        if is_users and (trigger := block.run.trigger) and trigger.met:
+            stop = Check(name="stop-condition", verdict=FAIL, message=f"the load was stopped: {trigger.message}")
+            record = ExperimentRecord(
+                injected=True, proven=True, healthy=True, problems=record.problems, checks=(stop,)
+            )
     described.finished = timestamp(clock.unix_time())
     history = History(
         experiment=described,
@@ -159,6 +178,16 @@ def _attempt(name_or_control: str, settings: Settings, variant: str, rates: Rate
     # A test without figures (`metrics`) did not run to its end. It must not be repeated, because its changes may still
     # be in place.
     return result, was_starved and result.verdict == UNKNOWN and bool(result.metrics)
+
+
+def _application(settings: Settings) -> Application | None:
+    """Return the user's application, or None if an autoscaler has a target of a kind that Evenkeel can't name."""
+    try:
+        return settings.applications[0]
+    except ValueError:
+        if str(settings.app).count("/") != 2:
+            raise
+        return None
 
 
 def _run_beside_own_traffic(

@@ -10,18 +10,20 @@ from typing import Any
 
 import msgspec
 
+from evenkeel.base.result.loads import AutoscalerState
 from evenkeel.base.timing import clock
 from evenkeel.chaos.context.application import DEPLOYMENT, Application, owns
 from evenkeel.chaos.context.experiment_context import is_rolling_out
 from evenkeel.chaos.faults.pods.revisions import replicas_by_revision
+from evenkeel.chaos.load import autoscaler_states
 from evenkeel.kube.objects.networking import EndpointSlice
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.snapshot.views.indexes import SERVICE_NAME_LABEL
 from evenkeel.kube.snapshot.views.rollout import REVISION_LABEL, pods_counted_for_surge
+from evenkeel.prometheus.pod_targets import PodIdentity
 
 logger = logging.getLogger("evenkeel.loads")
 
@@ -44,6 +46,7 @@ class WorkloadSample(msgspec.Struct, frozen=True, kw_only=True):
     desired_replicas: int | None = msgspec.field(default=None, name="wanted")  # spec.replicas
     # The autoscaler's desiredReplicas, or None without an autoscaler.
     hpa_desired_replicas: int | None = msgspec.field(default=None, name="decided")
+    autoscaler: AutoscalerState | None = None  # only if it has changed since the previous sample
     generation: int = 0
     rollout_complete: bool = msgspec.field(default=False, name="settled")  # no rollout is in progress
     pods: tuple[PodSample, ...] = ()
@@ -88,18 +91,23 @@ class SampledDeployment(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def sample_workload(
-    rest: Rest, workload: SampledDeployment, cores: Mapping[str, float] | None = None
+    rest: Rest,
+    workload: SampledDeployment,
+    cores: Mapping[str, float] | None = None,
+    seen: dict[PodIdentity, tuple[float, float]] | None = None,
 ) -> WorkloadSample:
-    """`cores` is the CPU use by pod name. Raises `RestError`."""
+    """`cores` is the CPU use by pod name. `seen` gets the first and the last time of each pod. Raises `RestError`."""
     at = clock.now()
     namespace = workload.namespace
     deployment = rest.get(workload.deployment_path, Deployment, timeout_s=REQUEST_TIMEOUT_S)
     pods = rest.items(resource_path("pods", namespace), Pod, timeout_s=REQUEST_TIMEOUT_S)
     is_owned = owns(rest, Application(DEPLOYMENT, namespace, workload.deployment), deployment.spec.selector)
-    hpa_replicas = replica_set_sizes = serving = None
+    pods = [pod for pod in pods if is_owned(pod) and not pod.finished]
+    if seen is not None:
+        seen |= {pod: (seen.get(pod, (at,))[0], at) for pod in map(PodIdentity.of, pods)}
+    scaler = replica_set_sizes = serving = None
     if workload.scaler:
-        scaler = rest.get(workload.scaler_path, HorizontalPodAutoscaler, timeout_s=REQUEST_TIMEOUT_S)
-        hpa_replicas = scaler.status.desired_replicas
+        scaler = autoscaler_states.state_of(rest.get(workload.scaler_path, dict, timeout_s=REQUEST_TIMEOUT_S), at)
     if workload.rollout:
         # Read after the pods: an old ReplicaSet is scaled down before the replacing pod is created.
         replica_set_sizes = replicas_by_revision(rest, namespace, timeout_s=REQUEST_TIMEOUT_S)
@@ -110,7 +118,8 @@ def sample_workload(
     return WorkloadSample(
         at=at,
         desired_replicas=1 if deployment.spec.replicas is None else deployment.spec.replicas,
-        hpa_desired_replicas=hpa_replicas,
+        hpa_desired_replicas=scaler.desired_replicas if scaler else None,
+        autoscaler=scaler,
         generation=deployment.metadata.generation,
         rollout_complete=not is_rolling_out(deployment),
         replicas_by_revision=replica_set_sizes,
@@ -124,7 +133,6 @@ def sample_workload(
                 cpu=(cores or {}).get(pod.name),
             )
             for pod in pods
-            if is_owned(pod) and not pod.finished
         ),
     )
 
@@ -133,6 +141,8 @@ class Sampler:
     def __init__(self, rest: Rest, workload: SampledDeployment, interval_s: float) -> None:
         self.workload = workload
         self.samples: list[WorkloadSample] = []
+        self.pods_seen: dict[PodIdentity, tuple[float, float]] = {}  # the first and the last time
+        self._autoscaler: AutoscalerState | None = None
         self._rest = rest
         self._interval = interval_s
         self._stopped = threading.Event()
@@ -153,12 +163,18 @@ class Sampler:
                 metrics_read_at = at
                 cores = self._read_cpu_usage()
             try:
-                self.samples.append(sample_workload(self._rest, self.workload, cores))
+                self._add(sample_workload(self._rest, self.workload, cores, self.pods_seen))
             except Exception as error:  # an unexpected response must not end the sampling
                 logger.debug("reading %s failed", self.workload, exc_info=True)
                 self.samples.append(WorkloadSample(at=at, read_error=str(error) or type(error).__name__))
             due = max(due + self._interval, clock.now())
             clock.wait(self._stopped, due - clock.now())
+
+    def _add(self, sample: WorkloadSample) -> None:
+        previous, self._autoscaler = self._autoscaler, sample.autoscaler
+        if previous and sample.autoscaler and autoscaler_states.is_same(previous, sample.autoscaler):
+            sample = msgspec.structs.replace(sample, autoscaler=None)
+        self.samples.append(sample)
 
     def _read_cpu_usage(self) -> dict[str, float]:
         path = resource_path("metrics.k8s.io/v1beta1/pods", self.workload.namespace)

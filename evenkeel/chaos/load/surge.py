@@ -13,13 +13,12 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from statistics import fmean
 
-from evenkeel.base import progress
 from evenkeel.base.profile.fields import MAX_LOCUST_USERS
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.durations import duration_s
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.checks import starvation
-from evenkeel.chaos.load import own_service, scale_down_window, scaling_confirmation
+from evenkeel.chaos.load import own_service, safeguards, scale_down_window, scaling_confirmation
 from evenkeel.chaos.load.context import LoadContext, NotApplicableError
 from evenkeel.chaos.load.load_block import LoadTestError
 from evenkeel.chaos.load.recording import CPU_WAIT, ServiceRecording
@@ -88,10 +87,10 @@ class Surge:
         """
         context = self._context
         locust, peak_start = self._reach_target()
-        progress.report(f"watching {self._service} scale up")
+        context.report(f"watching {self._service} scale up under {locust.level}")
         context.values["hold_s"] = self._hold(locust, peak_start) - peak_start
         locust.set_users(self._remaining_users(locust))
-        progress.report(f"watching {self._service} scale down")
+        context.report(f"watching {self._service} scale down under {locust.level}")
         context.values[scale_down_window.SKIPPED] = self._wait_for_minimum()
         # Usage times Ready pods is the number of pods that the remaining load needs. If that exceeds the minimum, the
         # autoscaler is right not to scale down, and the test can't judge it.
@@ -130,24 +129,26 @@ class Surge:
             if peak_start is not None:
                 context.mark("load", f"{locust.level} instead of 1", at=peak_start)
                 return locust, peak_start
-            shortfalls.append(f"{locust.level} used only {self._usage() or 0:.0%} of the CPU target")
+            shortfalls.append(shortfall(locust.level, locust.users, self._usage() or 0.0))
             locust.stop()
         failures = context.values[FAILED_BELOW_TARGET]
         # If only the locustfile was tried and nothing failed, it may simply never call this Deployment.
         is_unrelated = candidates[0].locustfile is not None and not failures
         raise (NotApplicableError if is_unrelated else LoadTestError)(
             f"{' and '.join(shortfalls)}, and {failures:g} requests failed; "
-            "put a costlier request under `probes`, or lower the CPU request for this test"
+            "raise `traffic.max_users`, put a costlier request under `probes`, or lower the CPU request for this test"
         )
 
     def _wait_until_idle(self) -> None:
-        progress.report(f"waiting until {self._service} is idle")
+        self._context.report(f"waiting until {self._service} is idle")
         # A timeout is ignored. If the metrics are missing, the test goes on and shows that the autoscaler does not
         # react.
-        _wait(lambda: (usage := self._usage()) is not None and usage < TOLERATED_USAGE, 2 * self._decision_s)
+        self._wait(lambda: (usage := self._usage()) is not None and usage < TOLERATED_USAGE, 2 * self._decision_s)
         if self._has_scaled():  # because its pods were starting, or because another autoscaler was tested
             self._wait_for_minimum()
         scaling_confirmation.wait_for_removed_pods(self._context, self._service)
+        if not self._wait(lambda: self._latest().ready >= (self._latest().desired_replicas or 1), START_TIMEOUT_S):
+            raise LoadTestError(f"not all pods of {self._service} are Ready without load; repair that first")
 
     def _start(self, traffic: LoadTraffic) -> RunningTraffic:
         """Start `traffic` with one user, and wait until its requests succeed. Raises `LoadTestError` otherwise."""
@@ -156,7 +157,7 @@ class Surge:
         def works() -> bool:
             return len(locust.seconds()) >= WARMUP_S and (recent := _recent(locust)).ok > 0 and not recent.failed
 
-        if not _wait(works, START_TIMEOUT_S):
+        if not self._wait(works, START_TIMEOUT_S):
             locust.stop()
             problem = locust.failure or ", ".join(sum_stats(locust.seconds()).errors) or "none has ended"
             raise LoadTestError(f"requests to {self._service} fail without load ({problem}); check the {traffic.user}")
@@ -166,17 +167,21 @@ class Surge:
         """Add users in steps until the load is so high that the autoscaler must act."""
         if self._has_scaled():
             raise LoadTestError(f"{self._service} is above its minimum without load; raise its CPU requests")
-        users: int | None = self._first_users(locust)
+        most = safeguards.max_users(self._context, locust.traffic)
+        users: int | None = min(most, self._first_users(locust))
         while users is not None:
             locust.set_users(users)
-            progress.report(f"loading {self._service} with {locust.level}")
+            self._context.report(f"loading {self._service} with {locust.level}")
             raised_at = clock.now()
             usage = self._wait_for_decision()
             generator_cores = fmean(second.cpu for second in locust.seconds()[-WARMUP_S:])
             # Without metrics, there is no way to choose a next step, so this load counts as the peak.
             if self._has_scaled() or usage is None or usage >= CLEAR_USAGE:
                 return raised_at
-            users = next_users(users, usage, generator_cores)
+            # Something other than the CPU is at its limit, and others may depend on that.
+            if _recent(locust).failed and not self._context.cluster.disposable:
+                break
+            users = next_users(users, usage, generator_cores, most)
         return None
 
     def _first_users(self, locust: RunningTraffic) -> int:
@@ -208,6 +213,7 @@ class Surge:
         since = clock.unix_time() + POLL_S  # when the new users run
         readings = []
         for _ in attempts(self._decision_s, POLL_S):
+            self._context.report()
             if (usage := self._usage(since)) is not None:
                 readings.append(usage)
             if self._has_scaled() or (readings and fmean(readings) < TOLERATED_USAGE):
@@ -222,6 +228,7 @@ class Surge:
         deadline = peak_start + total_s(self._context.scaling.until_ready(STEPS)) + SERVING_S
         cpu_counters = self._context.cluster.cpu_usage()
         for _ in attempts(deadline - clock.now(), POLL_S):
+            self._context.report()
             if cpu_counters is not None and clock.now() > cpu_counters.sampled_at + CPU_WINDOW_S:
                 cpu_counters = self._record_cpu_wait(cpu_counters)
             end = clock.now() - 1  # Locust has not yet reported the last second
@@ -250,7 +257,7 @@ class Surge:
         scaling, since = self._context.scaling, clock.now()
         with scale_down_window.shortened(self._context, self._service) as skipped_s:
             within_s = total_s(scaling.until_decision(scaling.down, STEPS)) - skipped_s + SETTLED_S
-            _wait(lambda: has_settled(self._samples, since, self._minimum), min(within_s, MAX_DURATION_S))
+            self._wait(lambda: has_settled(self._samples, since, self._minimum), min(within_s, MAX_DURATION_S))
         return skipped_s
 
     def _usage(self, since: float = 0.0) -> float | None:
@@ -269,6 +276,13 @@ class Surge:
         # request is missing.
         targets = ((container, target) for container, target in self._targets.items() if target)
         return max((fmean(pod.cpu_of(name) for pod in pods) / target for name, target in targets), default=None)
+
+    def _wait(self, condition: Callable[[], bool], within_s: float) -> bool:
+        for _ in attempts(within_s, POLL_S):
+            self._context.report()
+            if condition():
+                return True
+        return False
 
     @property
     def _decision_s(self) -> float:
@@ -296,14 +310,21 @@ class _TimedPodMetrics(PodMetrics):
         return sum(millicores(container.usage.cpu) for container in containers)
 
 
-def next_users(users: int, usage: float, generator_cores: float) -> int | None:
-    """Return the number of users for the next step, or None if Locust can't add enough users.
+def shortfall(level: str, users: int, usage: float) -> str:
+    """Describe a load that stayed below the CPU target, and how many users would exceed it, if Locust can run them."""
+    enough = math.ceil(users * WANTED_USAGE / usage) if usage else math.inf
+    advice = f" (about {enough} users would do)" if enough <= MAX_LOCUST_USERS else ""
+    return f"{level} used only {usage:.0%} of the CPU target{advice}"
+
+
+def next_users(users: int, usage: float, generator_cores: float, most: int = MAX_LOCUST_USERS) -> int | None:
+    """Return the number of users for the next step, or None if Locust or the limit `most` allows too few.
 
     `usage` is the CPU usage that `users` have caused, as a multiple of the target. `generator_cores` is the CPU that
     Locust used for them.
     """
     growth = 1 / max(1 / MAX_GROWTH, usage / WANTED_USAGE, generator_cores / MAX_GENERATOR_CORES)
-    more = min(MAX_LOCUST_USERS, math.ceil(users * growth))
+    more = min(most, math.ceil(users * growth))
     return more if more >= users * MIN_GROWTH else None
 
 
@@ -311,10 +332,6 @@ def has_settled(samples: Sequence[WorkloadSample], peak_end: float, minimum: int
     since = samples[-1].at - SETTLED_S
     recent = [sample for sample in samples if sample.at >= since]
     return since >= peak_end and all(sample.desired_replicas == sample.total == minimum for sample in recent)
-
-
-def _wait(condition: Callable[[], bool], within_s: float) -> bool:
-    return any(condition() for _ in attempts(within_s, POLL_S))
 
 
 def _recent(locust: RunningTraffic) -> TrafficStats:

@@ -63,7 +63,7 @@ class LoadTraffic(msgspec.Struct, frozen=True, kw_only=True):
         return self.warm + self.hold + self.cool
 
     def check(self, allowed_url: str = "") -> None:
-        """Check the traffic against the safety limits. `allowed_url` is the URL that the user gave with --app-url.
+        """Check the traffic against the safety limits. `allowed_url` is one that the user has named.
 
         Raises:
             TrafficError: A limit is exceeded, or the host is neither local nor that of `allowed_url`.
@@ -131,6 +131,20 @@ class RunningTraffic:
         self.traffic = replace(self.traffic, peak=max(self.traffic.peak, self.users * self.traffic.per_user))
         self._locust.set_users(self.users)
 
+    def outages_s(self) -> dict[str, float]:
+        """Return for how long each request that has worked before has been failing without a success."""
+        own, recording = self.traffic.locustfile, self._locust.recording()
+        worked, first, last = set[str](), dict[str, float](), dict[str, float]()
+        for request in recording.requests if self._stopped_at == math.inf else ():
+            if not request.error and (own is None or request.duration_s <= own.timeout_s):
+                worked.add(request.name)
+                first.pop(request.name, None)
+            elif request.name in worked:
+                first.setdefault(request.name, request.start)
+                last[request.name] = request.start + request.duration_s
+        ignored = own.observe_only if own else ()
+        return {name: last[name] - at for name, at in first.items() if not matches_any_glob(name, ignored)}
+
     @property
     def level(self) -> str:
         rate = self.users * self.traffic.per_user
@@ -151,16 +165,19 @@ class RunningTraffic:
                 break
         self.stop()
 
+    def terminate(self, grace_s: float = TERMINATION_GRACE_S) -> None:
+        if not self._locust.exit_reason:
+            self._stopped_at = clock.now()
+            terminate_group(self.pid, grace_s)
+
     def stop(self, grace_s: float = TERMINATION_GRACE_S) -> None:
         """Stop the users, and wait up to `grace_s` seconds for their requests. A second call does nothing.
 
         If Locust had already ended by itself with an error, or a task of the user's locustfile raised an exception,
         that is recorded in `failure`.
         """
-        if not self._locust.exit_reason:
-            self._stopped_at = clock.now()
-            terminate_group(self.pid, grace_s)
-        elif self._stopped_at == math.inf:
+        self.terminate(grace_s)
+        if self._stopped_at == math.inf:
             self.failure = self._locust.failure
         self._client.stop()
         if self.traffic.locustfile is not None and (exceptions := self._locust.recording().exceptions):

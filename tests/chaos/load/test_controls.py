@@ -63,7 +63,7 @@ def test_a_control_asserts_on_figures_that_its_scenario_limits(
 ) -> None:
     policy = profile.Profile(budgets={"ELA-08": {"broken-circuit": 0.1}})  # the recorded breaker closed early
 
-    def run(name: str, settings: Settings, variant: str, rates: None) -> Load:
+    def run(name: str, settings: Settings, variant: str, *_: object) -> Load:
         return judged(lab_recording(f"{name}-{variant or default_variant}"), name, policy=policy)
 
     monkeypatch.setattr(runner, "run", run)

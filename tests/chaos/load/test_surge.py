@@ -105,7 +105,9 @@ def test_an_autoscaler_is_driven_up_and_down_and_judged_by_its_real_window(
     monkeypatch.setattr("evenkeel.chaos.history.locust_recording.MAX_TIMER_LAG_S", 60.0)
     policies = {
         "probes": {"probes": {"reference/web": [{"headers": {"Authorization": "s3cret"}}]}},
-        "locustfile": {"traffic": {"locustfile": "users.py", "host": service.url.rstrip("/"), "users": 2}},
+        "locustfile": {
+            "traffic": {"locustfile": "users.py", "host": service.url.rstrip("/"), "users": 2, "max_users": 50}
+        },
     }
     (tmp_path / "users.py").write_text(LOCUSTFILE)
     (policy := tmp_path / "policy.yaml").write_text(json.dumps(policies[user]))
@@ -142,6 +144,11 @@ def test_a_write_is_sent_once_and_judged_as_its_probe_says(
     stats = sum_stats(locust.seconds())
     assert service.heads[0].startswith(b"put /a?b=c%2fd ")
     assert service.bodies == ["é".encode()] * (stats.ok if succeeds else stats.failed)
+
+
+def test_a_load_below_the_target_says_how_many_users_would_do() -> None:
+    assert surge.shortfall("20 users", 20, 0.35).endswith("35% of the CPU target (about 80 users would do)")
+    assert surge.next_users(20, 0.35, 0, most=20) is None
 
 
 @pytest.mark.parametrize(

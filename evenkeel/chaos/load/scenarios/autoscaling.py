@@ -14,8 +14,9 @@ from msgspec.structs import replace
 from evenkeel.audit.waivers import today
 from evenkeel.base.profile.acceptance import accepted_by
 from evenkeel.base.result.plan import Weakness, WeaknessKind
-from evenkeel.chaos.load import scale_down_window, scaling_confirmation
-from evenkeel.chaos.load.context import LoadContext, NotApplicableError
+from evenkeel.base.timing import clock
+from evenkeel.chaos.load import own_service, scale_down_window, scaling_confirmation
+from evenkeel.chaos.load.context import LoadContext
 from evenkeel.chaos.load.evaluation import Evaluation
 from evenkeel.chaos.load.load_block import LoadTestError
 from evenkeel.chaos.load.recording import END_OF_TIME, LoadRecording
@@ -29,7 +30,6 @@ from evenkeel.kube.objects.policy import HorizontalPodAutoscaler
 from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.rest import resource_path
 
-ONLY_DEPLOYMENTS = "only a HorizontalPodAutoscaler of a Deployment is driven"
 MIN_REPLICAS = 2  # minReplicas in fixtures/applications/scaler
 STABILIZATION_WINDOW_S = 10  # the autoscaler's scale-down stabilization window
 # The first two pods get the whole peak until the autoscaler acts, so it must fit within their CPU limits. Beyond those,
@@ -60,8 +60,8 @@ class Autoscaling(LoadScenario):
     variants = {
         "reference": "pods with CPU requests, an autoscaler that scales up at once and down after 10 s",
         "no-requests": "pods without CPU requests: the autoscaler can't compute their utilization",
-        OWN_SERVICE_VARIANT: "your own service and its autoscaler, by --app and --app-url: loaded, but not changed",
-        PROBES_VARIANT: "the same on kind or the lab, with the policy's `probes` or with your locustfile",
+        OWN_SERVICE_VARIANT: "your service and its autoscaler, at --app-url or as in the policy: loaded, not changed",
+        PROBES_VARIANT: "the same with more and more users of the policy's `probes` or of your locustfile",
         "hasty": "an autoscaler without a stabilization window under a load that rises and falls",
     }
     estimated_duration_s = 175
@@ -84,8 +84,6 @@ class Autoscaling(LoadScenario):
 
 
 def _surge(context: LoadContext) -> tuple[SampledDeployment, float]:
-    if context.settings.applications[0].kind != "Deployment":
-        raise NotApplicableError(ONLY_DEPLOYMENTS)
     service = _watch_own_service(context)
     latency_target_s = Evaluation("ELA-01", context.profile.budgets).limit("latency-target", LATENCY_TARGET_S)
     return service, Surge(context, service, latency_target_s).run()
@@ -95,6 +93,7 @@ def _follow_schedule(context: LoadContext) -> tuple[SampledDeployment, float]:
     service, locust = _start(context)
     traffic = locust.traffic
     context.values["hold_s"] = traffic.hold
+    context.report(f"sending {traffic.base:g} requests a second to {service}")
     context.wait(
         "the load is at its peak",
         lambda: any(second.planned_requests >= traffic.peak for second in locust.seconds()),
@@ -106,13 +105,20 @@ def _follow_schedule(context: LoadContext) -> tuple[SampledDeployment, float]:
     samples = context.samplers[service.deployment].samples
     # "least" is the `minReplicas` of the user's own autoscaler.
     minimum = int(context.values.get("least", MIN_REPLICAS))
-    locust.wait(until=lambda: has_settled(samples, peak_start + traffic.hold, minimum))
+
+    def has_ended() -> bool:
+        rate = traffic.peak if clock.now() < peak_start + traffic.hold else traffic.base
+        context.report(f"sending {rate:g} requests a second to {service}")
+        return has_settled(samples, peak_start + traffic.hold, minimum)
+
+    locust.wait(until=has_ended)
     return service, peak_start
 
 
 def _start(context: LoadContext) -> tuple[SampledDeployment, RunningTraffic]:
     if context.variant == OWN_SERVICE_VARIANT:
-        service, traffic = _watch_own_service(context), _traffic_to(context.settings.app_url)
+        service = _watch_own_service(context)
+        traffic = _own_traffic(context, service)
     else:
         service, traffic = _deploy_service(context)
     if context.rates is not None:
@@ -304,15 +310,19 @@ def _watch_own_service(context: LoadContext) -> SampledDeployment:
     return service
 
 
-def _traffic_to(address: str) -> LoadTraffic:
-    url = urlsplit(address)
-    return LoadTraffic(
+def _own_traffic(context: LoadContext, service: SampledDeployment) -> LoadTraffic:
+    schedule = LoadTraffic(
         shape="step",
-        host=f"{url.scheme}://{url.netloc}",
+        host="",
         peak=OWN_SERVICE_PEAK_RATE,
         base=OWN_SERVICE_BASE_RATE,
-        parameters={"path": (url.path or "/") + (url.query and f"?{url.query}")},
         warm=OWN_SERVICE_WARMUP_S,
         hold=OWN_SERVICE_PEAK_DURATION_S,
         cool=OWN_SERVICE_COOLDOWN_S,
     )
+    if not context.settings.app_url:
+        requests = own_service.from_policy(context, context.rest.get(service.deployment_path, Deployment))
+        return replace(schedule, user=requests.user, host=requests.host, parameters=requests.parameters)
+    url = urlsplit(context.settings.app_url)
+    path = (url.path or "/") + (url.query and f"?{url.query}")
+    return replace(schedule, host=f"{url.scheme}://{url.netloc}", parameters={"path": path})
