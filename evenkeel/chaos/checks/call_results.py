@@ -15,7 +15,8 @@ from evenkeel.chaos.clients.traffic.outages import MIN_REQUESTS, describe_failur
 from evenkeel.chaos.history.calls import RESOLUTION_S, Call
 from evenkeel.chaos.history.latency import latency_quantiles, timeline
 
-MORE_REQUESTS_HINT = "add users, or list it under traffic.observe_only in the policy"
+MORE_USERS = "add users"
+MORE_REQUESTS_HINT = f"{MORE_USERS}, or list it under traffic.observe_only in the policy"
 
 
 class Period(msgspec.Struct, frozen=True, kw_only=True):

@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from msgspec.structs import replace
 
 from evenkeel.base.profile import matches_any_glob
+from evenkeel.base.profile.fields import MAX_LOCUST_USERS
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.checks import call_results
 from evenkeel.chaos.clients.traffic import outages
@@ -19,6 +20,8 @@ from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, RequestResult
 from evenkeel.model.impact.outage_limit import OutageLimit
 
 CHECK_NAME = "locustfile"
+MAX_JUDGED_S = 3600.0  # stands in for the length of a disruption that never ended
+LONG_GAP_CHANCE = 0.02  # that a request pauses for longer than its limit, with the number of users that is advised
 
 
 def evaluate(
@@ -46,6 +49,11 @@ def evaluate(
         call_results.measure(name, calls, period, until, limit_s=limits.get(name), timeout_s=locust.timeout_s)
         for name, calls in named.items()
     ]
+    started = min((calls[0].start for calls in named.values() if calls), default=until)
+    request_results = [
+        _with_enough_users(request, len(named[request.name]) / max(until - started, 1.0), locust.users, period)
+        for request in request_results
+    ]
     statuses = [status for status in recording.statuses if status.at >= period.start]
     problems = _problems(locust, statuses, evaluated, limit_s)
     doubted_verdicts = {PASS} if problems else set()
@@ -65,6 +73,28 @@ def evaluate(
     return request_results, Check(
         name=CHECK_NAME, verdict=UNKNOWN if problems else PASS, message="; ".join([summary, *problems])
     )
+
+
+def _with_enough_users(request: RequestResult, rate: float, users: int, period: call_results.Period) -> RequestResult:
+    """Name a number of users in the advice for a request that was too rare. `users` have sent it at `rate` a second.
+
+    Users that act independently send requests as a Poisson process, whose gaps exceed a time t with the chance
+    exp(-rate * t).
+    """
+    if call_results.MORE_USERS not in request.reason or not rate:
+        return request
+    duration_s = max(1.0, min(period.end - period.start, MAX_JUDGED_S))
+    gap_s = min(max(request.budget_s or 0.0, 1.0), duration_s / outages.MIN_REQUESTS)
+
+    def is_enough(count: int) -> bool:
+        raised = rate * count / users
+        return raised * gap_s > 1 and raised * duration_s * math.exp(-raised * gap_s) < LONG_GAP_CHANCE
+
+    enough = next(filter(is_enough, range((users // 10 + 1) * 10, MAX_LOCUST_USERS + 1, 10)), None)
+    advice = f"run about {enough} users instead of {users}"
+    if enough is None:
+        advice = f"even {MAX_LOCUST_USERS} users would be too few, so give its task more weight or less waiting time"
+    return replace(request, reason=request.reason.replace(call_results.MORE_USERS, advice))
 
 
 def _problems(

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
-from evenkeel.chaos.checks import call_results
+from evenkeel.chaos.checks import call_results, locust_requests
 from evenkeel.chaos.history.locust_recording import LocustRecording, Request, Status, saturated_fraction
 from evenkeel.chaos.result import RequestResult, timestamp
 
@@ -48,6 +48,13 @@ def test_silence_is_not_success() -> None:
     request_result = measure([request for request in requests() if not 20 < request.start < 30])
     assert (request_result.verdict, request_result.failed) == ("unknown", 0)
     assert "none succeeded for 10.0 s" in request_result.reason
+
+
+@pytest.mark.parametrize(("every_s", "advice"), [(6, "run about 210 users instead of 20"), (30, "even 500 users")])
+def test_a_rare_request_says_how_many_users_would_do(every_s: float, advice: str) -> None:
+    period = call_results.Period(start=START, end=ROLLBACK, format_timestamp=timestamp)
+    rare = locust_requests._with_enough_users(measure(requests(every_s)), 1 / every_s, 20, period)
+    assert advice in rare.reason
 
 
 def test_silence_until_the_end_is_not_success() -> None:
