@@ -12,6 +12,7 @@ from itertools import pairwise
 from typing import Any
 
 from evenkeel import testing
+from evenkeel.audit import plugin as audit_plugin
 from evenkeel.testing.figure import Named
 from evenkeel.testing.marker import under_fault
 
@@ -26,6 +27,9 @@ _PUBLIC_MEMBERS = {
     "Snapshot": ("of_kind", "list_objects", "list_in_namespace", "get_object", "require_cluster", "age_s")
 }
 """The methods of those classes that are only partly public."""
+_FIXTURES = ("expect", "snapshot", "profile")
+_FIXTURES_INTRODUCTION = """A control asks for these by name, and for a view such as `Workloads` as `workloads`.
+To read the containers of a workload, write `for path, container in workload.containers`."""
 _SECTION = re.compile(r"^(Args|Raises):\n((?: {4}.*\n?)+)", re.MULTILINE)
 
 
@@ -38,7 +42,15 @@ def markdown() -> str:
     marker = _definition(under_fault)
     marker.returns = None
     parts += ["## pytest.mark.under_fault", *_function(marker)]
+    parts += ["## Fixtures of a control", _FIXTURES_INTRODUCTION, "\n".join(map(_fixture, _FIXTURES))]
     return "\n\n".join(filter(None, parts)) + "\n"
+
+
+def _fixture(name: str) -> str:
+    [node] = [node for node in ast.parse(inspect.getsource(audit_plugin)).body if getattr(node, "name", "") == name]
+    assert isinstance(node, ast.FunctionDef)
+    assert node.returns is not None
+    return _attribute(name, node.returns, ast.get_docstring(node) or "")
 
 
 def _definition(value: Any) -> Any:
