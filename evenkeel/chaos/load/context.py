@@ -27,7 +27,6 @@ from evenkeel.chaos.load.load_block import LoadTestError, around_fault
 from evenkeel.chaos.load.recording import LoadRecording, ServiceRecording, TimelineMark
 from evenkeel.chaos.load.sampler import SampledDeployment, Sampler, sample_workload
 from evenkeel.chaos.load.scaling_objectives import ScalingSettings
-from evenkeel.chaos.load.scenario import USER_VARIANTS
 from evenkeel.chaos.load.traffic import LoadTraffic, Rates, RunningTraffic, stop_traffic
 from evenkeel.chaos.safety.rollback import Rollback, rollback
 from evenkeel.chaos.safety.safety_session import SafetySession
@@ -70,6 +69,7 @@ class LoadContext:
     namespace: str
     variant: str
     record_directory: Path
+    loads_users_service: bool = False  # instead of one that the scenario deploys
     rates: Rates | None = None  # the test's request rates, which replace those of the scenario
     on_baseline: Callable[[], None] = lambda: None  # the variant `probes` calls this when its first requests succeed
     ready_in_prometheus: Series | None = None
@@ -167,7 +167,7 @@ class LoadContext:
         Raises `TrafficError` if it exceeds a limit or does not start.
         """
         # The host of a user's service comes from the options or the policy. A copy on kind is not the system they name.
-        is_named = self.variant in USER_VARIANTS and not self.cluster.disposable
+        is_named = self.loads_users_service and not self.cluster.disposable
         traffic.check(traffic.host if is_named else self.settings.app_url)
         self.safety.guard.check()
         locust = self.traffic[track] = RunningTraffic(traffic)

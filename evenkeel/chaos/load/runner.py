@@ -224,7 +224,8 @@ def _create_context(run: ExperimentRun, settings: Settings, variant: str) -> Loa
     safety = run.active_session
     guarded = run.context.with_guard(safety.guard.check, run.monitor.change)
     context = LoadContext(guarded.cluster, guarded.rest, settings, run.profile, safety, namespace, variant, directory)
-    if variant not in USER_VARIANTS:
+    context.loads_users_service = variant in USER_VARIANTS
+    if not context.loads_users_service:
         context.record_rollback(temporary_namespace.removal(context.cluster, namespace))
         temporary_namespace.create(context.rest, namespace)
     return context
