@@ -87,7 +87,9 @@ def _matrix_audit(config: pytest.Config, snapshot: Snapshot) -> MatrixAudit:
     _estimate_once(config)
     audit = get_session(config)
     recorder = config.pluginmanager.get_plugin("evenkeel-recorder")
-    experiments = recorder.experiments if recorder is not None else []
+    if recorder is not None:
+        recorder.assemble()
+    experiments = recorder.run.experiments if recorder is not None else []
     measured = with_measurements(config.stash[ESTIMATES], experiments)
     return MatrixAudit(measured, snapshot, audit.input.waivers, audit.outcomes, experiments)
 

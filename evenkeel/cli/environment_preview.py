@@ -23,9 +23,9 @@ from evenkeel.chaos.clients.traffic import objectives
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.load import own_service, surge
+from evenkeel.chaos.load.runner import ONLY_DEPLOYMENTS
 from evenkeel.chaos.load.scale_down_window import SHORT_WINDOW_S
 from evenkeel.chaos.load.scaling_objectives import ScalingRules, ScalingSettings, total_s
-from evenkeel.chaos.load.scenarios.autoscaling import ONLY_DEPLOYMENTS
 from evenkeel.chaos.prove.plan import estimation, experiments
 from evenkeel.chaos.prove.plan.model import Application, Plan, Service, hits_nodes
 from evenkeel.chaos.prove.plan.planner import Constraints, make_plan

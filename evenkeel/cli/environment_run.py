@@ -62,7 +62,7 @@ from evenkeel.kube.clusters.kind.startup import Obstacle
 from evenkeel.kube.clusters.provider import ProviderUnavailableError
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.rest import Rest
-from evenkeel.report import origin, runs, weaknesses, wording
+from evenkeel.report import conclusion, origin, runs, weaknesses
 from evenkeel.report.environments import rows_of
 from evenkeel.report.writer import RunWriter
 from evenkeel.sources.declared import declaration as declarations
@@ -150,7 +150,7 @@ def _audit(request: Request) -> model.Run:
         for error in result.reasons_for_stopping:
             print_stderr(f"ERROR: {error}")
         raise typer.Exit(result.exit_code)
-    _say(f"Audit of {environment.name}: {wording.headline(result.run)}")
+    _say(f"Audit of {environment.name}: {conclusion.headline(result.run)}")
     return result.run
 
 
@@ -175,7 +175,9 @@ class _EnvironmentRun:
         run.profile, run.strict, run.matrix = audit.profile, audit.strict, audit.matrix
         if not self.request.only_suites:
             run.controls, run.problems = list(audit.controls), list(audit.problems)
-            self._outcomes.append((audit.summary.exit_code or 0, f"the audit: {wording.headline(audit).rstrip('.')}"))
+            self._outcomes.append(
+                (audit.summary.exit_code or 0, f"the audit: {conclusion.headline(audit).rstrip('.')}")
+            )
         self.writer.save()
         self.writer.mark_as_latest()
         if ignored := on_kind.ignored(self.policy):

@@ -26,7 +26,7 @@ from evenkeel.chaos.prove.run.peak_load import SATURATION_CHECK
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, RequestResult, Result
 from evenkeel.report import matrix, services, weaknesses
 from evenkeel.report.plan import describe_action, describe_weakness, remedy, untested_lines
-from evenkeel.report.terminal.measurements import describe_prometheus
+from evenkeel.report.terminal.measurements import describe_alerts, describe_prometheus
 from evenkeel.report.wording import count, describe_diff
 
 ROW_FORMAT = "{:<13} {:<16} {:<22} {}"
@@ -159,7 +159,7 @@ def summary(run: Run, prefix: str) -> str:
     tested = ", ".join(f"{number} {kind}" for kind, number in kinds.items())
     lines += ["", f"{faults} made {kinds.total()} of {total} tests{tested and ': '}{tested}."]
     lines += [services.summary(run.services, prefix)] if run.services else []
-    lines += filter(None, [describe_prometheus(run.experiments)])
+    lines += filter(None, [describe_prometheus(run.experiments), *describe_alerts(run.experiments)[:MAX_LINES]])
     lines += [describe_diff(run.diff_from_earlier)] if run.diff_from_earlier else []
     if run.plan and not run.plan.weaknesses and not any(test.test.dependency for test in planned.tested):
         lines.append("No dependency was tested, so a weakness in a call would not have been found.")

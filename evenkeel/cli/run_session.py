@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import sys
-from collections.abc import Sequence
-from contextlib import redirect_stdout
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, nullcontext, redirect_stdout
 from dataclasses import dataclass
 from io import StringIO
 from pathlib import Path
@@ -12,13 +13,18 @@ from pathlib import Path
 import pytest
 
 from evenkeel import plugin
+from evenkeel.base import progress
+from evenkeel.base.confidentiality import redact
 from evenkeel.chaos.context.night import NIGHT_KEY, Night
 from evenkeel.cli import suite_runner
 from evenkeel.cli.custom_suites import CustomSuitesCheck
+from evenkeel.cli.output import ERASE_LINE, wrap_to_terminal
 from evenkeel.cli.run_progress import Progress
 from evenkeel.report import recorder
 from evenkeel.report.stash import WRITER_KEY
 from evenkeel.report.writer import RunWriter
+
+STDERR_FD = 2
 
 
 @dataclass(frozen=True)
@@ -54,7 +60,7 @@ def run(
     continued: RunWriter | None = None,
 ) -> Session:
     """Run pytest on the built-in suites of these layers, and on the user's directories."""
-    progress = Progress(sys.stdout)
+    watcher = Progress(sys.stdout)
     folders = [str(folder.absolute()) for folder in custom_suites]
     arguments = [
         *suite_runner.conftest_options(folders),
@@ -64,11 +70,23 @@ def run(
         *suite_args,
     ]
     plugins = [CustomSuitesCheck(custom_suites), _Supplier(night, continued)]
-    with redirect_stdout(StringIO()) as of_pytest:
-        code = suite_runner.run_suites(progress, arguments, (*layers, *folders), plugins)
+    with (
+        _showing_phases() if night and not progress.is_shown() else nullcontext(),
+        redirect_stdout(StringIO()) as of_pytest,
+    ):
+        code = suite_runner.run_suites(watcher, arguments, (*layers, *folders), plugins)
     if code == pytest.ExitCode.INTERNAL_ERROR:
         sys.stderr.write(of_pytest.getvalue())
-    recorded = recorder.get_recorder(progress.config) if progress.config is not None else None
+    recorded = recorder.get_recorder(watcher.config) if watcher.config is not None else None
     if recorded is None or recorded.writer.directory is None:  # a usage error has stopped the session
-        return Session(code, progress, None)
-    return Session(code, progress, recorded.writer)
+        return Session(code, watcher, None)
+    return Session(code, watcher, recorded.writer)
+
+
+@contextmanager
+def _showing_phases() -> Iterator[None]:
+    """Print the phases of long tests on a copy of standard error, which pytest does not capture."""
+    with os.fdopen(os.dup(STDERR_FD), "w", errors="replace", buffering=1) as file:
+        erase = f"\r{ERASE_LINE}" if file.isatty() else ""
+        with progress.reporting_to(lambda line: print(erase + wrap_to_terminal(redact.text(line), 6), file=file)):
+            yield

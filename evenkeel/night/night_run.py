@@ -14,6 +14,7 @@ from evenkeel.audit.control import LAYERS, Control
 from evenkeel.audit.part import InNamespaces
 from evenkeel.audit.plugin import CONTROL_KEY, INTERRUPTION_KEY, get_session
 from evenkeel.base import progress
+from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.result.model import Run, Verdict
 from evenkeel.base.result.plan import PlanResult
 from evenkeel.base.result.verdict import EXIT_NOTHING_EVALUATED, merge
@@ -36,6 +37,7 @@ from evenkeel.report.stash import PLAN_KEY
 
 AUTOSCALER_CONTROL = "ELA-13"
 FIXTURE = "evenkeel_planned_test"
+_READ_ONLY, _LOAD, _PLANNED, _OWN_TESTS, _LAST = range(5)
 _NO_FAULT = "no service has a test of the chosen scenarios; choose others"
 
 
@@ -161,13 +163,16 @@ class NightRun:
 
     def _add_plan(self, run: Run) -> None:
         night, profile, snapshot = self._night, self._audit.input.profile, self._audit.input.loaded_snapshot
-        if len(night.namespaces) == 1 and not night.is_installed:
-            run.cluster = replace(run.cluster, namespace=night.namespaces[0])
+        is_part = not night.is_installed and not set(profile.night.namespaces) <= set(night.namespaces)
+        namespace = night.namespaces[0] if is_part else run.cluster.namespace
+        run.cluster = replace(run.cluster, night=tuple(night.namespaces), namespace=namespace)
         shown = self._faults.results
         planned = shown.plan if shown else PlanResult()
         found = []
         if shown:
+            audited = None if night.is_installed else run.matrix
             shown.add_to(run, run.experiments)
+            run.matrix = _with_observed_calls(audited, shown.matrix) if audited else run.matrix
             found += gaps.unjudged_objectives(profile.objectives, run.experiments)
             found += [] if planned.tested or planned.untested else [_NO_FAULT]
         notes = [*gaps.shortened_windows(run.loads), *gaps.excused_objectives(run.experiments)]
@@ -187,18 +192,20 @@ class NightRun:
             terminalreporter.write_line(exit_text.next_step(recorded.run))
 
 
-_OWN_TESTS = 3
+def _with_observed_calls(audited: Matrix, planned: Matrix | None) -> Matrix:
+    calls = {row.name: row.depends_on for row in planned.rows} if planned else {}
+    return replace(audited, rows=[replace(row, depends_on=calls.get(row.name, row.depends_on)) for row in audited.rows])
 
 
 def _stage(item: pytest.Item) -> int:
     control = item.stash.get(CONTROL_KEY, None)
     if control is None:
-        return 2 if _case(item) else _OWN_TESTS
+        return _PLANNED if _case(item) else _OWN_TESTS
     if control.last:
-        return 4
+        return _LAST
     if control.layer in suites.DISRUPTIVE_SUITES:
-        return 1 if failed_tests.is_built_in(item) else _OWN_TESTS
-    return 0
+        return _LOAD if failed_tests.is_built_in(item) else _OWN_TESTS
+    return _READ_ONLY
 
 
 def _case(item: pytest.Item) -> Case | None:

@@ -20,7 +20,7 @@ from allure_commons.model2 import Label, Status, StatusDetails, TestResult, Test
 from attr import asdict
 
 from evenkeel.base.result.model import Control, Experiment, Load, RequestResult, Run, Verdict, parse_timestamp
-from evenkeel.report import results, services, wording
+from evenkeel.report import conclusion, results, services, wording
 from evenkeel.report.markdown import prose
 from evenkeel.report.results import MAX_FINDINGS, TestKind
 
@@ -55,7 +55,7 @@ def render(run: Run) -> dict[str, bytes]:
         control_result(run, test.control) if test.control and test.kind is TestKind.CONTROL else _test_result(run, test)
         for test in tests
     ]
-    if lines := results.other_obstacles(run, tests):
+    if lines := conclusion.other_obstacles(run, tests):
         names = {"name": "the run is complete", "fullName": "evenkeel.run.complete", "trace": "\n".join(lines[1:])}
         entries.append(_result(run, Verdict.UNKNOWN, lines[0], {"epic": "Run"}, **names))
     for index, result in enumerate(entries):

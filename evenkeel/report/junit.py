@@ -17,7 +17,7 @@ from msgspec import Struct
 from evenkeel.base.result.conformance import Conformance, Result
 from evenkeel.base.result.coverage import Coverage
 from evenkeel.base.result.model import Run, State, Verdict
-from evenkeel.report import conformance_wording, coverage, matrix, page, results, teams, weaknesses, wording
+from evenkeel.report import conclusion, conformance_wording, coverage, matrix, page, results, teams, weaknesses, wording
 from evenkeel.report.results import MAX_FINDINGS, TestKind, TestResult
 
 _SUITES = {TestKind.WEAKNESS: "planned", TestKind.OWN: "tests", TestKind.FAULT: "experiments"}
@@ -55,8 +55,8 @@ def render(run: Run) -> str:
         suites["coverage"] = cases
     has_error = any(case.outcome == "error" for cases in suites.values() for case in cases)
     if run.state is not State.FINISHED:
-        suites["run"] = [Case("the run came to its end", 0.0, "error", run.state.value, wording.headline(run))]
-    elif not has_error and (lines := results.other_obstacles(run, tests)):
+        suites["run"] = [Case("the run came to its end", 0.0, "error", run.state.value, conclusion.headline(run))]
+    elif not has_error and (lines := conclusion.other_obstacles(run, tests)):
         suites["run"] = [Case("the run is conclusive", 0.0, "error", "unknown", lines[0], lines[1:])]
     return str(
         page.render_fragment("junit.xml.j2", run=run, suites=suites, weaknesses=found, teams=teams.totals([run]))

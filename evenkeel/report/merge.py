@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 import msgspec
 from msgspec.structs import replace
@@ -136,6 +136,7 @@ def _cluster(parts: Sequence[Run], namespaces: Iterable[str]) -> Cluster:
         parts[-1].cluster,
         name=", ".join(sorted(by_name)),
         namespace=covered.pop() if len(covered) == 1 else "",
+        night=tuple(dict.fromkeys(name for part in parts for name in part.cluster.night)),
         nodes=[node for cluster in by_name.values() for node in cluster.nodes],
     )
 
@@ -173,7 +174,7 @@ def _with_cluster_in_names(run: Run) -> Run:
 
 def _gaps(parts: Sequence[Run], namespaces: Iterable[str]) -> list[str]:
     """Return which parts of a night are missing or inconclusive."""
-    covered = {part.cluster.namespace for part in parts}
+    covered = {name for part in parts for name in part.cluster.night or [part.cluster.namespace]}
     gaps = [f"no part has tested namespace {name}" for name in namespaces if covered.isdisjoint({name, ""})]
     ended_early = [part for part in parts if part.summary.exit_code not in (0, EXIT_FAILED)]
     return gaps + [f"the part {part.id} ({part.cluster.label}) is inconclusive" for part in ended_early]
@@ -219,11 +220,21 @@ def _merge_plans(parts: Sequence[Run]) -> PlanResult | None:
         untested=list(dict.fromkeys(each for plan in plans for each in plan.untested if each.test not in with_result)),
         gaps=list(dict.fromkeys(gap for plan in plans for gap in plan.gaps)),
         services=best_by_name(service for plan in plans for service in plan.services),
-        weaknesses=[weakness for plan in plans for weakness in plan.weaknesses],
+        weaknesses=list(_with_own_files(weakness for plan in plans for weakness in plan.weaknesses)),
         unconfirmed=[weakness for plan in plans for weakness in plan.unconfirmed],
         notes=list(dict.fromkeys(note for plan in plans for note in plan.notes)),
         left_broken=list(dict.fromkeys(note for plan in plans for note in plan.left_broken)),
     )
+
+
+def _with_own_files(weaknesses: Iterable[Weakness]) -> Iterator[Weakness]:
+    """Number the test file of a weakness if one of another service has its name, as in another namespace."""
+    services: dict[str, list[str]] = defaultdict(list)
+    for weakness in weaknesses:
+        sharing = services[weakness.test_file]
+        sharing += [] if weakness.service in sharing else [weakness.service]
+        number = sharing.index(weakness.service)
+        yield replace(weakness, test_file=weakness.test_file.replace(".py", f"__{number + 1}.py" if number else ".py"))
 
 
 def _with_offset(plan: PlanResult, offset: int) -> PlanResult:

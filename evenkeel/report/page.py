@@ -14,7 +14,7 @@ from evenkeel.base.installation import content
 from evenkeel.base.result.matrix import Scenario
 from evenkeel.base.result.probe_summary import describe_probes
 from evenkeel.base.result.verdict import VERDICTS
-from evenkeel.report import axis, coverage, matrix, matrix_notes, plan, scopes, services, wording
+from evenkeel.report import axis, conclusion, coverage, matrix, matrix_notes, plan, scopes, services, wording
 
 TEMPLATES = content.folder("reports") / "templates"
 FILTERS = (
@@ -35,7 +35,7 @@ FILTERS = (
         wording.describe_finding,
     ),
     *(
-        wording.headline,
+        conclusion.headline,
         wording.layer_title,
         wording.metric_value,
         wording.outcome,

@@ -5,6 +5,7 @@ Each of these is a subject, and its result in one run is a point.
 
 from __future__ import annotations
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
@@ -24,6 +25,7 @@ from evenkeel.report.results import TestKind, TestResult
 from evenkeel.report.timings import timings
 
 DOWN_NOW_SCENARIO = "now"  # a pseudo-scenario: whether the service is down without any disruption
+_NIGHT = "a night"
 _CONCLUSIVE = (Verdict.PASS, Verdict.FAIL, Verdict.WAIVED)
 
 
@@ -260,7 +262,7 @@ def _weakness_subject(weakness: Weakness) -> TrackedSubject:
 
 
 def _generated_test(weakness: Weakness) -> str:
-    return _test_on(PurePosixPath(weakness.test_file).stem, weakness.workload)
+    return _test_on(re.sub(r"__\d+$", "", PurePosixPath(weakness.test_file).stem), weakness.workload)
 
 
 def _workloads_of(experiments: Iterable[Experiment]) -> tuple[str, ...]:
@@ -277,19 +279,25 @@ def _test_on(test: str, subject: str) -> str:
 
 
 def _control_points(run: Run, scope: str) -> Iterator[SubjectResult]:
-    """Yield each control that the run has reached, and its findings. A partial result closes no finding."""
+    """Yield each control that the run has reached, and its findings. A partial result closes no finding.
+
+    A night closes only the findings in its namespaces, and those of other nights that have no namespace.
+    """
     for control in run.controls:
         if control.layer == TESTS_LAYER or control.reason_code is ReasonCode.NOT_REACHED:
             continue
         subject = TrackedSubject(Kind.CONTROL, control.id, scope)
         is_known = control.verdict is not Verdict.UNKNOWN
+        places = (
+            [f"{subject} in {name}" for name in (*run.cluster.night, _NIGHT)] if run.cluster.night else [str(subject)]
+        )
         blocking = [finding for finding in control.findings if is_known and not finding.advice]
         yield SubjectResult(
             subject=subject,
             verdict=control.verdict,
             title=control.title,
             is_explained=any(not finding.waiver for finding in blocking),
-            retests=(str(subject),) if is_known and not control.partial else (),
+            retests=tuple(places) if is_known and not control.partial else (),
         )
         for finding in blocking:
             yield SubjectResult(
@@ -297,8 +305,13 @@ def _control_points(run: Run, scope: str) -> Iterator[SubjectResult]:
                 verdict=Verdict.WAIVED if finding.waiver else Verdict.FAIL,
                 title=finding.message,
                 workloads=(finding.object,),
-                tested_by=(str(subject),),
+                tested_by=(str(subject), f"{subject} in {_place(run, finding)}"),
             )
+
+
+def _place(run: Run, finding: Finding) -> str:
+    namespace = finding.object.rpartition(" ")[2].partition("/")[0]
+    return _NIGHT if run.cluster.night and namespace not in run.cluster.night else namespace
 
 
 def _finding_subject(control: Control, finding: Finding) -> TrackedSubject:

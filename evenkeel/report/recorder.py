@@ -311,7 +311,8 @@ class Recorder:
     def assemble(self) -> None:
         """Update `run` with the results collected so far."""
         self.run.controls = [*self.controls.values(), *self.failures.values()]
-        self.run.passed_tests = [name for name in self.passed_tests if name not in self.failures]
+        others = self.failures.keys() | self.controls.keys()
+        self.run.passed_tests = [name for name in self.passed_tests if name not in others]
         self.run.skipped_tests = {name: why for name, why in self.skipped_tests.items() if name not in self.failures}
         self.run.experiments = self.experiments
         self.run.loads = [result for result in self.measurements.values() if isinstance(result, Load)]

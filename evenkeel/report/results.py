@@ -8,11 +8,10 @@ from enum import StrEnum
 
 from msgspec import Struct
 
-from evenkeel.base.result.model import TESTS_LAYER, Control, Experiment, Load, RequestResult, Run, State, Verdict
+from evenkeel.base.result.model import TESTS_LAYER, Control, Experiment, Load, RequestResult, Run, Verdict
 from evenkeel.base.result.plan import PlannedTest, PlanResult, Tested, Untested, Weakness, WeaknessKind
-from evenkeel.base.result.services import missing
-from evenkeel.base.result.verdict import EXIT_FAILED, VERDICTS
-from evenkeel.report import plan, services, wording
+from evenkeel.base.result.verdict import VERDICTS
+from evenkeel.report import plan, wording
 
 MAX_FINDINGS = 200
 OUTCOMES = {
@@ -95,17 +94,6 @@ def tally(tests: Sequence[TestResult]) -> str:
     verdicts = Counter(test.verdict for test in tests)
     parts = [f"{verdicts[verdict]:,} {OUTCOMES[verdict]}" for verdict in VERDICTS if verdicts[verdict]]
     return f"{wording.count(len(tests), 'test')}: {', '.join(parts)}" if tests else "No test"
-
-
-def other_obstacles(run: Run, tests: Sequence[TestResult]) -> list[str]:
-    """Return why the run has not passed, if it is inconclusive or unfinished, or if it failed although no test did."""
-    code, has_failure = run.summary.exit_code, any(test.verdict is Verdict.FAIL for test in tests)
-    is_shown = code == EXIT_FAILED and (has_failure or run.strict)
-    if run.state is State.FINISHED and (not code or is_shown):
-        return []
-    unknown = [f"{test.name}: {test.message}".partition("\n")[0] for test in tests if test.verdict is Verdict.UNKNOWN]
-    left_broken = run.plan.left_broken if run.plan else []
-    return [wording.headline(run), *services.untested_lines(missing(run.services)), *left_broken, *unknown]
 
 
 def fault_name(experiment: Experiment) -> str:

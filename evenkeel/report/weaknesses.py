@@ -14,7 +14,7 @@ from evenkeel.base.result.baseline_line import DEBT_DAYS, baseline_line
 from evenkeel.base.result.matrix import Cell, Row
 from evenkeel.base.result.model import Run, parse_timestamp
 from evenkeel.base.result.plan import Invariant, PlanResult, Weakness, WeaknessKind
-from evenkeel.report import plan, services, wording
+from evenkeel.report import conclusion, plan, services, wording
 
 _RANKS = {
     WeaknessKind.WORK_LOST: -3,
@@ -110,7 +110,7 @@ def headline(run: Run) -> str:
     """Name the worst weakness to fix, and count the others. Without one, summarize the run."""
     to_fix = of_run(run).to_fix
     if not to_fix:
-        return wording.headline(run)
+        return conclusion.headline(run)
     more = f" {wording.count(len(to_fix) - 1, 'more weakness')} found." if len(to_fix) > 1 else ""
     return wording.with_part(run, wording.one_line(plan.describe_weakness(to_fix[0])) + more)
 

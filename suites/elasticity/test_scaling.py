@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from evenkeel.audit.fixtures import Profile
+from evenkeel.base.profile.acceptance import accepts_untested, autoscaler_test
 from evenkeel.testing import Chaos, Expect, NotApplicable, Workloads, control
 
 BASE_RATE = 1  # CPU-heavy requests a second, before and after the peak
@@ -174,7 +176,7 @@ def test_unschedulable_pods_trigger_a_new_node(chaos: Chaos) -> None:
     "only when it can serve, and keep serving for some seconds after SIGTERM.",
     set="complete",
 )
-def test_own_autoscalers_follow_the_load(chaos: Chaos, workloads: Workloads, expect: Expect) -> None:
+def test_own_autoscalers_follow_the_load(chaos: Chaos, workloads: Workloads, profile: Profile, expect: Expect) -> None:
     """For each Deployment with an autoscaler on CPU, Locust sends the policy's `probes`, or runs your locustfile, with
     more users until the CPU target is exceeded. The objectives are those of ELA-01 and ELA-02. On an existing cluster,
     the policy must permit the namespace, the users stay within `traffic.max_users`, the stop conditions end the load,
@@ -182,7 +184,9 @@ def test_own_autoscalers_follow_the_load(chaos: Chaos, workloads: Workloads, exp
     """
     surges = []
     for workload in workloads.replicated_nonzero():
-        if workload.autoscaler is None:
+        if workload.autoscaler is None or accepts_untested(
+            profile, autoscaler_test(f"{workload.namespace}/{workload.name}")
+        ):
             continue
         try:
             app = f"{workload.kind.lower()}/{workload.namespace}/{workload.name}"

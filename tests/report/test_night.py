@@ -12,7 +12,7 @@ from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row, Scenario
 from evenkeel.base.result.model import Control, Load, Profile, Verdict
 from evenkeel.base.result.plan import Omission, PlannedTest, Untested
 from evenkeel.base.result.verdict import summarize
-from evenkeel.report import allure, html, junit, markdown, merge, results, trends, wording
+from evenkeel.report import allure, conclusion, html, junit, markdown, merge, results, trends
 from evenkeel.report.evidence import page, rows
 from evenkeel.report.terminal import short_text, text
 from evenkeel.report.terminal.console import BufferedConsole, new_table
@@ -144,7 +144,7 @@ def test_in_a_night_of_several_clusters_each_failure_names_its_cluster():
     parts = [part("a", FAIL, cluster="eu"), part("b", cluster="eu"), part("a", cluster="us"), part("b", cluster="us")]
     joined = merge.join(parts, "night")
     assert joined.cluster.label == "eu, us"
-    assert "Failed: eu:a/web rollout, APP-01." in wording.headline(joined)
+    assert "Failed: eu:a/web rollout, APP-01." in conclusion.headline(joined)
     assert [finding.object for finding in joined.controls[0].findings] == ["Deployment eu:a/web"]
     assert "us:a/web rollout" in cases(joined)
     assert "eu:a/web" in html.render(joined)

@@ -17,7 +17,7 @@ from evenkeel.base.result.model import (
 )
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.result.verdict import summarize
-from evenkeel.report import wording
+from evenkeel.report import conclusion, wording
 
 STARTED = "2026-01-31T09:30:00.000Z"
 
@@ -87,17 +87,17 @@ def test_the_headline_says_what_happened(controls: list[str], faults: list[str],
         experiments=[Experiment(name="pod-kill", verdict=Verdict(v)) for v in faults],
     )
     summarize(run)
-    assert wording.headline(run) == expected
+    assert conclusion.headline(run) == expected
 
 
 def test_the_headline_of_an_interrupted_run_says_what_was_not_evaluated() -> None:
     run = Run(id="x", started=STARTED, state=State.INTERRUPTED)
     run.controls = [Control(id="APP-01", title="", verdict=Verdict.FAIL)]
     summarize(run)
-    assert wording.headline(run) == "The run was interrupted; 1 control failed so far."
+    assert conclusion.headline(run) == "The run was interrupted; 1 control failed so far."
     run.controls.append(Control(id="APP-02", title="", verdict=Verdict.UNKNOWN, reason_code=ReasonCode.NOT_REACHED))
     summarize(run)
-    assert wording.headline(run) == "The run was interrupted; 1 control failed so far; 1 control was not evaluated."
+    assert conclusion.headline(run) == "The run was interrupted; 1 control failed so far; 1 control was not evaluated."
 
 
 def test_the_target_with_the_worst_outage_is_named(run: Run) -> None:

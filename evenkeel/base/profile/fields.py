@@ -569,7 +569,8 @@ class Profile(Section, frozen=True):
     """
 
     test_every_days: Annotated[int, Meta(gt=0, le=3_650)] | None = None
-    """The number of days until the next test is due. The report shows the date."""
+    """The number of days until the next test is due. The report shows the date. In the evidence, an older result
+    counts as not tested; the default there is 90."""
 
     max_lease_transitions_per_day: PositiveFloat = 12
     access_detection_s: NonNegativeFloat = 0

@@ -111,6 +111,9 @@ class Cluster(Struct, kw_only=True, frozen=True):
     version: Annotated[str, Meta(description="the API server's version")] = ""
     nodes: list[Node] = []
     namespace: Annotated[str, Meta(description="the only namespace that the run covered; empty: all")] = ""
+    night: Annotated[
+        tuple[str, ...], Meta(description="the namespaces that a night tested; empty: it is no night")
+    ] = ()
     part: Annotated[Part | None, Meta(description="what the run was narrowed to; null: nothing is left out")] = None
     environment: Annotated[
         str, Meta(description="the environment, if the repository has several", examples=["overlays/prod"])

@@ -7,7 +7,7 @@ from datetime import UTC, date, datetime, timedelta
 
 from msgspec import Struct
 
-from evenkeel.base.result.matrix import Scenario
+from evenkeel.base.result.matrix import MATRIX_CONTROL, Scenario
 from evenkeel.base.result.model import Run, parse_timestamp, timestamp
 from evenkeel.report import points
 from evenkeel.report.history.index import Index, IndexedRun
@@ -78,7 +78,7 @@ def read(
     if not runs:
         return None
     last_run = index.read(latest.file)
-    is_whole_night = last_run.plan is not None and last_run.matrix is not None and last_run.matrix.evaluated
+    is_whole_night = last_run.plan is not None and any(control.id == MATRIX_CONTROL for control in last_run.controls)
     nightfall = latest.started if is_whole_night else timestamp(parse_timestamp(latest.started) - NIGHT)
     trends = compute_trends(
         [points.merge(map(index.points, entries)) if entries[1:] else index.points(entries[0]) for entries in runs],

@@ -14,6 +14,7 @@ from evenkeel.base.result.matrix import MATRIX_CONTROL, Effect, Row
 from evenkeel.base.result.model import TESTS_LAYER, Run, State, Verdict
 from evenkeel.base.wording import join_truncated, one_line
 from evenkeel.report import (
+    conclusion,
     coverage,
     environment_headline,
     environments,
@@ -305,7 +306,7 @@ class _Summary:
             console.print(*wording.diff_lines(first.diff_from_earlier), sep="\n")
         if debt := wording.describe_debt(self.runs):
             console.print(debt, style=STYLES[Verdict.WAIVED])
-        if first.cluster.namespace:
+        if first.cluster.namespace and not first.cluster.night:
             console.print(text.namespace_scope_note(first))
         advisory = sum(finding.advice for run in self.runs for control in run.controls for finding in control.findings)
         rest = wording.counts({"advisory finding": 0 if self.advice else advisory, "assumption": len(self.assumptions)})
@@ -365,12 +366,12 @@ def verdict_line(runs: Sequence[Run]) -> Text:
     worst = environments.overall_verdict(runs)
     unfinished = next((run for run in runs if run.state is not State.FINISHED), None)
     if unfinished is not None and worst is not Verdict.FAIL:
-        sentence = wording.headline(unfinished)
+        sentence = conclusion.headline(unfinished)
     elif len(gating) > 1:
         names = environments.list_names(run for run in gating if run.summary.verdict is worst)
         sentence = wording.with_part(gating[0], f"In {names}.")
     else:
-        sentence = wording.headline(gating[0]) if gating else "No environment gates."
+        sentence = conclusion.headline(gating[0]) if gating else "No environment gates."
     failed_report_only = [run for run in runs if not run.cluster.gates and run.summary.verdict is Verdict.FAIL]
     if gating and failed_report_only and worst is not Verdict.FAIL:
         sentence += f" Failed, but only reported: {environments.list_names(failed_report_only)}."

@@ -12,7 +12,7 @@ from evenkeel.base.result.matrix import Matrix, Row
 from evenkeel.base.result.model import Control, Finding, Run, Verdict, VerdictCounts
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.base.result.verdict import VERDICTS
-from evenkeel.report import coverage, matrix, matrix_notes, services, teams, weaknesses, wording
+from evenkeel.report import conclusion, coverage, matrix, matrix_notes, services, teams, weaknesses, wording
 from evenkeel.report.fixes import fixable_rows, fixes_title, rank_fixes
 from evenkeel.report.terminal import matrix_table, measurements
 from evenkeel.report.terminal.console import STYLES, BufferedConsole, new_table, print_list
@@ -54,11 +54,11 @@ def render(run: Run, *, width: int = 100, color: bool = False, brief: bool = Fal
     if debt := wording.describe_debt([run]):
         console.print("", debt, sep="\n", style=STYLES[Verdict.WAIVED])
         console.print(_findings_table(wording.debt_findings(run.controls)))
-    if run.cluster.namespace:
+    if run.cluster.namespace and not run.cluster.night:
         console.print("", namespace_scope_note(run), sep="\n")
     verdict = run.summary.verdict
     console.print()
-    console.print(f"{verdict_label(verdict).upper()}  {wording.headline(run)}", style=STYLES[verdict])
+    console.print(f"{verdict_label(verdict).upper()}  {conclusion.headline(run)}", style=STYLES[verdict])
     return console.output
 
 
@@ -89,7 +89,7 @@ def header(run: Run, *, with_environment: bool = True) -> Text:
         f"{noun} {cluster.environment}" if cluster.environment and with_environment else "",
         "report only" if not cluster.gates and with_environment else "",
         wording.count(len(cluster.nodes), "node") if cluster.nodes else "",
-        f"namespace {cluster.namespace}" if cluster.namespace else "",
+        f"namespace {names}" if (names := cluster.namespace or ", ".join(cluster.night)) else "",
         f"profile {run.profile.name}" if run.profile.name else "",
         f"policy {run.profile.policy}" if run.profile.policy else "",
         f"timings {run.timings}" if run.timings else "",

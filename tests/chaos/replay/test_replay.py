@@ -58,7 +58,8 @@ def outcome(run: Run) -> object:
     loads = [(load.verdict, [(figure.name, figure.verdict) for figure in load.metrics]) for load in run.loads]
     weaknesses = [[found.key for found in group] for group in (plan.weaknesses, plan.unconfirmed)]
     omissions = {(untested.test, untested.omission) for untested in plan.untested}
-    return list(map(findings, run.experiments)), loads, weaknesses, plan.tested, omissions
+    tested = [(each.test, each.at, each.verdict, each.revision) for each in plan.tested]
+    return list(map(findings, run.experiments)), loads, weaknesses, tested, omissions
 
 
 def judge(directory: Path, policy: str = "") -> tuple[int, list[Verdict]]:

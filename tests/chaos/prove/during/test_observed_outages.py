@@ -35,7 +35,7 @@ from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.model.impact.columns import SCENARIOS
 from evenkeel.model.impact.outage_limit import OutageLimit
-from evenkeel.report import origin, wording
+from evenkeel.report import conclusion, origin
 from evenkeel.report.writer import RunWriter
 
 INTERVAL_S = 0.1
@@ -224,7 +224,7 @@ def test_the_totals_of_an_observation_do_not_speak_of_faults(tmp_path: Path) -> 
     writer = RunWriter(tmp_path, origin.collect())
     writer.run.experiments = Story().observe(during([(100, 190)]))
     writer.finish(State.FINISHED, 1)
-    assert wording.headline(writer.run) == "1 observed event failed."
+    assert conclusion.headline(writer.run) == "1 observed event failed."
 
 
 def test_a_whole_drain_without_failures_is_ok_only_for_the_probed_service() -> None:
