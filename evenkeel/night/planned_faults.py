@@ -14,6 +14,7 @@ from evenkeel.base.timing.durations import parse_duration
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.context.night import Night
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.experiment.runner import UsageError
 from evenkeel.chaos.prove.plan import estimation
 from evenkeel.chaos.prove.plan.scenarios import JUDGED_BY_BLACKHOLE
@@ -41,6 +42,7 @@ class PlannedFaults:
         self._scope = Scope(
             namespaces=night.namespaces, columns=night.scenarios, untestable=night.untestable, required=night.required
         )
+        self._of_other_tests = settings
         self._settings = settings if night.is_installed else with_widest_access(settings, self._scope)
         self.application = estimation.estimate(self._settings, self._scope).application
         self._scope.check_columns(self.application)
@@ -77,6 +79,9 @@ class PlannedFaults:
         seconds = parse_duration(night.time or NAMESPACE_TIME)
         try:
             with ExitStack() as stack:
+                if self._settings.namespace != self._of_other_tests.namespace:  # each has its own Lease and relay
+                    runner.clean_up(self._of_other_tests)
+                    stack.callback(runner.clean_up, self._settings)
                 if night.is_installed:
                     rest = Rest.for_cluster(self._settings.open_cluster())
                     if paused := stack.enter_context(autoscalers.paused(rest)):

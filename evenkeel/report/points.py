@@ -183,7 +183,7 @@ def _test_points(run: Run, tests: Sequence[TestResult]) -> Iterator[SubjectResul
             subject=subject_of(test),
             verdict=test.verdict,
             title=test.control.title if test.control else test.title,
-            workloads=_workloads_of(test.faults) or ((f"Deployment {test.load.target}",) if test.load else ()),
+            workloads=_workloads_of(test.faults) or tuple(f"Deployment {name}" for name in test.services if test.load),
             is_explained=is_explained,
             tested_by=_tested_by(test, tests),
             retests=_retests(test),

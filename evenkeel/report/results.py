@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from enum import StrEnum
@@ -24,6 +25,7 @@ OUTCOMES = {
 }
 _OWN_LIMIT = "what the test asserts"
 _TEMPORARY_NAMESPACE = "evenkeel-load-"
+_OF_NIGHT = ("autoscaling", "probes")
 _NO_WEAKNESS = "no weakness"
 APPLICATION_KINDS = ("app", "traffic")
 
@@ -283,12 +285,14 @@ def _load(load: Load) -> TestResult:
     namespace, _, workload = load.target.rpartition("/")
     is_temporary = namespace.rpartition(":")[2].startswith(_TEMPORARY_NAMESPACE)
     limited = [metric for metric in load.metrics if metric.budget is not None]
+    service = re.sub(r"[a-z]+/(?=[^/]+/)", "", load.target)  # without its kind
+    name = " ".join(filter(None, (load.name, load.variant, workload if is_temporary else service)))
     return TestResult(
-        name=" ".join(filter(None, (load.name, load.variant, workload if is_temporary else load.target))),
+        name=f"{service} autoscaler" if (load.name, load.variant) == _OF_NIGHT else name,
         kind=TestKind.LOAD,
         verdict=load.verdict,
         title=load.title,
-        services=() if is_temporary or not load.target else (load.target,),
+        services=() if is_temporary or not load.target else (service,),
         limit="; ".join(f"{metric.name} {wording.metric_limit(metric)}" for metric in limited),
         measured="; ".join(f"{metric.name} {wording.metric_value(metric)}" for metric in limited),
         message="" if load.verdict is Verdict.PASS else load.reason,

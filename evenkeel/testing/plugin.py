@@ -170,7 +170,8 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
 
 
 def _may_use_addresses(item: pytest.Item) -> bool:
-    return item.config.stash.get(early_addresses.EXPORTED_KEY, False) and not item.get_closest_marker("control")
+    is_ours = item.get_closest_marker("control") or "evenkeel_planned_test" in getattr(item, "fixturenames", ())
+    return item.config.stash.get(early_addresses.EXPORTED_KEY, False) and not is_ours
 
 
 def pytest_runtest_setup(item: pytest.Item) -> None:

@@ -27,15 +27,18 @@ class Result(NamedTuple):
 
 def results(run: Run) -> list[Result]:
     """Return the faults and load tests of the run, the worst first. Of those that passed, load tests come first."""
-    faults = [
-        Result(experiment.verdict, _describe_fault(experiment), experiment.target)
-        for experiment in run.experiments
-        if not wording.needs_cluster(experiment)
-    ]
+    faults = [_of_fault(run, experiment) for experiment in run.experiments if not wording.needs_cluster(experiment)]
     loads = [
         Result(load.verdict, _describe_load(load), load.target) for load in run.loads if not wording.needs_cluster(load)
     ]
     return sorted([*loads, *faults], key=lambda result: VERDICTS.index(result.verdict))
+
+
+def _of_fault(run: Run, fault: Experiment) -> Result:
+    if fault.test in run.passed_tests and fault.verdict is Verdict.UNKNOWN:
+        name = fault.test.rpartition("::")[2]
+        return Result(Verdict.PASS, f"{fault.fault} {fault.title or fault.name}: {name} passed".lstrip(), fault.target)
+    return Result(fault.verdict, _describe_fault(fault), fault.target)
 
 
 def _describe_fault(fault: Experiment) -> str:
