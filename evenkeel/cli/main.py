@@ -30,7 +30,7 @@ SUMMARIES = {
     "init": "Write a first evenkeel.yaml, and a baseline of today's failures.",
     "fix": "Print a diff that fixes causes of outages in manifests, overlays and Helm values.",
     "explain": "Explain a control, a fault or a load test, or list them all.",
-    "run": "Run the whole suite on a cluster: the audit and, if permitted, faults and load tests.",
+    "run": "Run a whole night on a cluster: controls and, if permitted, load, faults and your tests.",
     "prove": "Test a service or a namespace with real faults, and roll every change back.",
     "report": "Show, compare and export the results of runs.",
     "cluster": "Check a cluster, save a snapshot, print roles or add-ons, stop all runs, or roll back a killed one.",

@@ -78,7 +78,7 @@ def run(
     reader: environments.EnvironmentReader,
     suite_values: dict[str, Any],
 ) -> None:
-    """Run a whole night on a cluster: controls and, if permitted, load tests, planned faults and your tests.
+    """Run a whole night on a cluster: controls and, if permitted, load, faults and your tests.
 
     It tests -n NAMESPACE, or `night.namespaces` of evenkeel.yaml. With --app or --controls, it runs the built-in
     faults and load tests instead.

@@ -26,7 +26,7 @@ from evenkeel.report.timings import timings
 
 DOWN_NOW_SCENARIO = "now"  # a pseudo-scenario: whether the service is down without any disruption
 _NIGHT = "a night"
-_CONCLUSIVE = (Verdict.PASS, Verdict.FAIL, Verdict.WAIVED)
+_CONCLUSIVE = (Verdict.PASS, Verdict.FAIL, Verdict.WAIVED, Verdict.ADVICE)
 
 
 class Kind(StrEnum):

@@ -222,10 +222,11 @@ def _tested(
     lines = [line for weakness in weaknesses for line in _weakness_lines(weakness, planned)]
     failed_otherwise = [fault for fault in faults if has_other_failure(fault, weaknesses)]
     lines += map(wording.outcome, failed_otherwise or (() if lines else faults[-1:]))
+    has_only_advice = bool(weaknesses) and all(each.is_advice for each in weaknesses)
     return TestResult(
         name=str(test),
         kind=TestKind.PLANNED,
-        verdict=tested.verdict,
+        verdict=Verdict.ADVICE if tested.verdict is Verdict.WAIVED and has_only_advice else tested.verdict,
         title=plan.describe_fault(test),
         services=(test.service,),
         limit=", and ".join(filter(None, (_NO_WEAKNESS, _limit(request)))),

@@ -67,16 +67,18 @@ def test_the_configuration_has_the_chosen_nodes_and_that_of_the_prerequisites() 
         (Size(3, 1), {Scenario.NODE, Scenario.ZONE, Scenario.DRAIN}),
     ],
 )
-def test_what_a_small_cluster_leaves_out_is_listed_and_prevents_a_pass(
+def test_what_a_small_cluster_leaves_out_is_listed_and_prevents_only_a_strict_pass(
     tmp_path: Path, size: Size, untested: set[Scenario]
 ) -> None:
     installation = plan(tmp_path, "{files: a.yaml}", {"a.yaml": ROBUST})
     preview = Preview(Settings(cluster="kind", environment="staging"), installation, load("kind"), size, ())
     planned = preview.plan(Scope(namespaces=installation.namespaces, untestable=size.untestable), inf)
     assert {omitted.test.kind for omitted in planned.untested} == untested
-    run = model.Run(id="", started=model.timestamp(), state=model.State.FINISHED, controls=[start_control([])])
-    mark_untestable(run, size.untestable)
-    assert decide(run).verdict is (model.Verdict.UNKNOWN if untested else model.Verdict.PASS)
+    for strict in (False, True):
+        run = model.Run(id="", started=model.timestamp(), state=model.State.FINISHED, strict=strict)
+        run.controls = [start_control([])]
+        mark_untestable(run, size.untestable)
+        assert decide(run).verdict is (model.Verdict.UNKNOWN if untested and strict else model.Verdict.PASS)
 
 
 @pytest.mark.parametrize(

@@ -419,6 +419,7 @@ class PrometheusObservation(Struct, kw_only=True, frozen=True):
     recovered_s: Annotated[
         float | None, Meta(description="when it had recovered; null: it never failed, or did not recover")
     ] = field(default=None, name="back_s")
+    lacks_scrapes: Annotated[bool, Meta(description="true: it is unknown only until further scrapes")] = False
 
 
 class Corroboration(Struct, kw_only=True, frozen=True):

@@ -81,7 +81,7 @@ def _with_enough_users(request: RequestResult, rate: float, users: int, period: 
     Users that act independently send requests as a Poisson process, whose gaps exceed a time t with the chance
     exp(-rate * t).
     """
-    if call_results.MORE_USERS not in request.reason or not rate:
+    if request.verdict is not UNKNOWN or not rate:
         return request
     duration_s = max(1.0, min(period.end - period.start, MAX_JUDGED_S))
     gap_s = min(max(request.budget_s or 0.0, 1.0), duration_s / outages.MIN_REQUESTS)

@@ -14,6 +14,7 @@ from evenkeel.audit.expect import Expect, NotMeasuredError
 from evenkeel.audit.plugin import CONTROL_KEY
 from evenkeel.audit.verdict import ControlOutcome, compute_outcome
 from evenkeel.base import profile
+from evenkeel.base.profile import Profile
 from evenkeel.base.result.loads import Load
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.load import catalogue, runner
@@ -39,7 +40,7 @@ def evaluate(control_id: str, request: Any, workloads: Any = None) -> ControlOut
     control = request.node.stash[CONTROL_KEY] = all_controls()[control_id]
     expect = request.getfixturevalue.return_value = Expect()
     chaos = Chaos(Settings(app="shop/web", profile="lab"), request)
-    fixtures = {"chaos": chaos, "expect": expect, "workloads": workloads}
+    fixtures = {"chaos": chaos, "expect": expect, "workloads": workloads, "profile": Profile()}
     try:
         control.function(*(fixtures[name] for name in signature(control.function).parameters))
     except (AssertionError, NotMeasuredError) as error:

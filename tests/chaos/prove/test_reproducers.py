@@ -187,4 +187,4 @@ def test_the_command_for_an_environment_creates_a_cluster_and_runs_only_that_tes
     monkeypatch.setattr("evenkeel.cli.environment_run.execute", execute := Mock(return_value=0))
     assert CliRunner().invoke(run.app, shlex.split(command, comments=True)[2:]).exit_code == 0
     [request] = execute.call_args.args
-    assert (request.only_suites, [path.resolve() for path in request.custom_suites]) == (True, [file])
+    assert (request.only_suites, [path.resolve() for path in request.night.tests]) == (True, [file])

@@ -6,6 +6,8 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 
+from msgspec.structs import replace
+
 from evenkeel.base.wording import join_truncated
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.history.metrics import HitNodes, Metrics, QueryPeriod, ReadyPods
@@ -72,7 +74,7 @@ def targets(
         message = f"not all up again: {join_truncated(incomplete_jobs)}"
         return period.statement(TARGETS_STATEMENT, UP_METRIC, FAIL, message, interval_s, first_down_at)
     if expected and not count_by_job(series for series in period.up_series if series.times_up(period.recovered)):
-        return period.statement(TARGETS_STATEMENT, UP_METRIC, UNKNOWN, NO_FRESH_SAMPLES)
+        return _too_early(period, TARGETS_STATEMENT, UP_METRIC)
     if first_down_at is None:
         message = f"all {len(before)} up throughout, as far as scrapes every {interval_s:.1f} s can tell"
         return period.statement(TARGETS_STATEMENT, UP_METRIC, PASS, message, interval_s)
@@ -119,8 +121,12 @@ def readiness(period: QueryPeriod, workload: ReadyPods) -> PrometheusObservation
     # A container counts as Ready for `lag_s` after its last probe, which may have been before the fault.
     probed_since = sum(_has_risen_since_recovery(period, counter) for counter in workload.series)
     if seen.verdict == PASS and probed_since < min(desired, ready_containers.at(period.injected) or 0):
-        return period.statement(READINESS_STATEMENT, query, UNKNOWN, NO_FRESH_SAMPLES)
+        return _too_early(period, READINESS_STATEMENT, query)
     return seen
+
+
+def _too_early(period: QueryPeriod, name: str, query: str) -> PrometheusObservation:
+    return replace(period.statement(name, query, UNKNOWN, NO_FRESH_SAMPLES), lacks_scrapes=True)
 
 
 def _has_risen_since_recovery(period: QueryPeriod, counter: Series) -> bool:

@@ -167,7 +167,7 @@ def _unusable(prometheus: Prometheus, reason: str) -> NoMetrics:
 
 def _lacks_scrapes(seen: PrometheusObservation) -> bool:
     is_of_pods = seen.name.startswith(scraped_pods.STATEMENT)
-    return seen.verdict == UNKNOWN and (is_of_pods or seen.message == recovered.NO_FRESH_SAMPLES)
+    return seen.verdict == UNKNOWN and (is_of_pods or seen.lacks_scrapes)
 
 
 def _metrics(
