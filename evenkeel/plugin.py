@@ -77,6 +77,8 @@ def pytest_configure(config: pytest.Config) -> None:
     layers: tuple[str, ...] = suites.READ_ONLY_SUITES
     if config.getoption("evenkeel_allow_disruption"):
         tests = _choose_night(config)
+        if tests is not None and config.args_source == pytest.Config.ArgsSource.ARGS:
+            return
         layers += suites.DISRUPTIVE_SUITES if tests is None else suites.NIGHT_SUITES
         requested_paths = list(dict.fromkeys([*requested_paths, *(tests or ())]))
     # Files, not directories: the project's `python_files` must not decide which built-in controls run.
@@ -85,7 +87,10 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 def _choose_night(config: pytest.Config) -> list[str] | None:
-    """Make the run a night if it asks for one, and return the paths of its own tests. Raises `pytest.UsageError`."""
+    """Make the run a night if it asks for one, and return the paths of its own tests. Raises `pytest.UsageError`.
+
+    Paths on the command line replace all of its tests.
+    """
     from evenkeel.audit.plugin import get_session
     from evenkeel.base.profile import ProfileError
     from evenkeel.chaos.context import night

@@ -45,7 +45,7 @@ class CustomSuitesCheck:
                         "name the file test_*.py, and define them at its top level"
                     )
             if not any(file.is_relative_to(folder.resolve()) for file in collected):
-                raise pytest.UsageError(f"--suites {folder}: {_NO_TESTS}")
+                raise pytest.UsageError(f"{folder}: {_NO_TESTS}")
 
 
 def check_without_importing(folder: Path) -> None:

@@ -16,7 +16,7 @@ from evenkeel.base.result.verdict import EXIT_FAILED, EXIT_NOTHING_EVALUATED
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli import audit_output, environments, options
 from evenkeel.cli.disruption import build_settings, experiment_session, to_seconds
-from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr
+from evenkeel.cli.output import exit_on_error, exit_with_error, print_stderr, wrap_to_terminal
 from evenkeel.cli.prove import NAMESPACE_TIME
 from evenkeel.cli.report_paths import run_directory
 from evenkeel.kube import clusters
@@ -209,7 +209,7 @@ def _run_suites(
         separator = "\n" if progress.has_printed else ""
         typer.echo(f"{separator}{summary} Report: {writer.report_path}")
         for error in (*writer.run.problems, *writer.errors):
-            print_stderr(f"ERROR: {error}")
+            print_stderr(wrap_to_terminal(f"ERROR: {error}") if night else f"ERROR: {error}")
         if night is not None and session.exit_code == EXIT_NOTHING_EVALUATED:
             typer.echo(exit_text.next_step(writer.run))
     if progress.interruption:

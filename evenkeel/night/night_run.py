@@ -13,6 +13,7 @@ from evenkeel.audit import catalogue, selection, suites
 from evenkeel.audit.control import LAYERS, Control
 from evenkeel.audit.part import InNamespaces
 from evenkeel.audit.plugin import CONTROL_KEY, INTERRUPTION_KEY, get_session
+from evenkeel.audit.pytest_options import is_given
 from evenkeel.base import progress
 from evenkeel.base.result.matrix import Matrix
 from evenkeel.base.result.model import Run, Verdict
@@ -27,6 +28,7 @@ from evenkeel.chaos.prove.plan.next_step import STOPPED
 from evenkeel.chaos.prove.plan.scope import Scope, within_rights
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli import exit_text
+from evenkeel.cli.custom_suites import CustomSuitesCheck
 from evenkeel.cli.output import print_stderr, wrap_to_terminal
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.snapshot.views.workloads import all_workloads
@@ -37,6 +39,7 @@ from evenkeel.report.stash import PLAN_KEY
 
 AUTOSCALER_CONTROL = "ELA-13"
 FIXTURE = "evenkeel_planned_test"
+_WITHOUT_TESTS = ("collectonly", "setuponly")
 _READ_ONLY, _LOAD, _PLANNED, _OWN_TESTS, _LAST = range(5)
 _NO_FAULT = "no service has a test of the chosen scenarios; choose others"
 
@@ -49,11 +52,17 @@ class NightRun:
         self._night = night
         self._audit = audit = get_session(config)
         self._drives_autoscalers = False
+        self._deselected: dict[str, pytest.Item] = {}
+        self._has_paths = bool(config.getoption("evenkeel", False) and config.getoption("file_or_dir"))
         audit.named_controls = [AUTOSCALER_CONTROL]
+        if not (is_given(config, "--lfnf") or is_given(config, "--last-failed-no-failures")):
+            config.option.last_failed_no_failures = "none"  # and not every fault
+        if config.getoption("evenkeel", False) and not self._has_paths:
+            config.pluginmanager.register(CustomSuitesCheck(night.tests))
         if INTERRUPTION_KEY in config.stash:
             return
         try:
-            if not (audit.option("run_dir") or config.getoption("collectonly")):
+            if not (audit.option("run_dir") or any(config.getoption(name, False) for name in _WITHOUT_TESTS)):
                 config.option.evenkeel_run_dir = str(runs.new_run_directory())
             self._faults = PlannedFaults(night, self._connect())
         except (ClusterError, UsageError, ValueError, OSError) as error:
@@ -88,9 +97,14 @@ class NightRun:
     @pytest.hookimpl(wrapper=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> Generator[None]:
         """Keep the controls of a night. The load tests precede the planned faults, and the user's tests follow them."""
+        self._deselected = {failed_tests.name_of(item): item for item in filter(self._is_required, items)}
         yield
         self._config.hook.pytest_deselected(items=[item for item in items if not self._belongs(item)])
         items[:] = sorted(filter(self._belongs, items), key=_stage)
+
+    def _is_required(self, item: pytest.Item) -> bool:
+        control = item.stash.get(CONTROL_KEY, None)
+        return self._belongs(item) and (not control or control.set == "standard" or control.id == AUTOSCALER_CONTROL)
 
     def _belongs(self, item: pytest.Item) -> bool:
         control = item.stash.get(CONTROL_KEY, None)
@@ -106,6 +120,8 @@ class NightRun:
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_collection_finish(self, session: pytest.Session) -> None:
+        for item in session.items:
+            self._deselected.pop(failed_tests.name_of(item), None)
         if PLAN_KEY in self._config.stash:
             self._faults.choose([case for item in session.items if (case := _case(item))])
             controls = (item.stash[CONTROL_KEY].id for item in session.items if CONTROL_KEY in item.stash)
@@ -165,7 +181,9 @@ class NightRun:
         night, profile, snapshot = self._night, self._audit.input.profile, self._audit.input.loaded_snapshot
         is_part = not night.is_installed and not set(profile.night.namespaces) <= set(night.namespaces)
         namespace = night.namespaces[0] if is_part else run.cluster.namespace
-        run.cluster = replace(run.cluster, night=tuple(night.namespaces), namespace=namespace)
+        covered = () if self._has_paths else tuple(night.namespaces)
+        run.cluster = replace(run.cluster, night=covered, namespace=namespace)
+        run.deselected_tests = list(self._deselected)
         shown = self._faults.results
         planned = shown.plan if shown else PlanResult()
         found = []

@@ -31,7 +31,7 @@ def _has_several_kinds(run: Run) -> bool:
     has_controls = any(control.layer not in (TESTS_LAYER, ENVIRONMENT_LAYER) for control in run.controls)
     has_own_tests = bool(run.passed_tests or run.skipped_tests or any(fault.test for fault in run.experiments))
     if run.plan is None:
-        return has_own_tests and not has_controls
+        return bool(run.cluster.night) or (has_own_tests and not has_controls)
     return has_controls or has_own_tests or bool(run.loads) or any(c.layer == TESTS_LAYER for c in run.controls)
 
 
@@ -43,11 +43,12 @@ def _describe_tests(run: Run) -> str:
         return printable(f"{results.tally(tests)}. Failed: {join_truncated(failed, 3)}.")
     unknown = [test.name for test in ordered if test.verdict is Verdict.UNKNOWN]
     doubts = [
+        *(each.reason for each in run.controls if each.layer == ENVIRONMENT_LAYER and each.verdict is Verdict.UNKNOWN),
         services.exit_reason(run.services),
         f"no result for {join_truncated(unknown, 3)}" if unknown else "",
         f"{count(len(run.plan.unconfirmed), 'weakness')} not confirmed" if run.plan and run.plan.unconfirmed else "",
         "something was left broken" if run.plan and run.plan.left_broken else "",
-        f"{count(len(run.problems), 'problem')} prevented something from being read" if run.problems else "",
+        count(len(run.problems), "error") if run.problems else "",
     ]
     doubt = "; ".join(filter(None, doubts)) or ("not everything could be evaluated" if run.summary.exit_code else "")
     opening = "Inconclusive: " if run.summary.exit_code else "Tolerated: "

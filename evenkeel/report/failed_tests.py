@@ -75,13 +75,14 @@ def describe_error(error: BaseException, file: Path) -> tuple[str, int | None]:
     return f"{type(error).__name__}: {text}" if text else type(error).__name__, line
 
 
-def skip_reason(report: pytest.TestReport) -> str:
-    """Return what may be shown of why a test was skipped, or was expected to fail."""
-    if hasattr(report, "wasxfail"):
-        reason = f"failed as expected: {report.wasxfail}".removesuffix(": ")
-    else:
-        reason = report.longrepr[2].removeprefix("Skipped: ") if isinstance(report.longrepr, tuple) else "skipped"
-    return shorten(redact.text(reason), MAX_MESSAGE_LENGTH, placeholder=" …")
+def skip_reason(report: pytest.TestReport | pytest.CollectReport, name: str) -> str:
+    """Return what may be shown of why a test was skipped, or was expected to fail. It may quote an exception."""
+    outcome, reason = "failed as expected", getattr(report, "wasxfail", None)
+    if reason is None:
+        outcome, reason = "skipped", report.longrepr[2] if isinstance(report.longrepr, tuple) else ""
+    if reason := reason.removeprefix("Skipped: "):
+        outcome += f": {redact.text(free_text.quote(reason, name))}"
+    return shorten(outcome, MAX_MESSAGE_LENGTH, placeholder=" …")
 
 
 def failed_control(name: str, phase: str, cause: str, file: str = "", line: int | None = None) -> Control:

@@ -20,6 +20,7 @@ from evenkeel.base.result.model import (
     State,
     Verdict,
     map_strings,
+    parse_timestamp,
 )
 from evenkeel.base.result.plan import PlanResult, Tested, Untested, Weakness
 from evenkeel.base.result.services import best_by_name
@@ -32,6 +33,7 @@ from evenkeel.base.result.verdict import (
     worst_exit_code,
 )
 from evenkeel.base.wording import join_truncated
+from evenkeel.report import runs
 
 _SOURCES_OF_FACTS = ("measured_dependencies", "prometheus")
 _OF_ONE_PART = ("scope", "addresses")
@@ -64,8 +66,8 @@ def join(parts: Sequence[Run], name: str) -> Run:
         controls = [_unless_partial(control, parts, namespaces) for control in controls]
     if gaps:
         title, reason = "Every part of the night has a result", "; ".join(gaps)
-        controls.append(
-            Control(id="night", title=title, layer=ENVIRONMENT_LAYER, verdict=Verdict.UNKNOWN, reason=reason)
+        controls.insert(
+            0, Control(id="night", title=title, layer=ENVIRONMENT_LAYER, verdict=Verdict.UNKNOWN, reason=reason)
         )
     passed = list(dict.fromkeys(name for part in parts for name in part.passed_tests))
     finish_times = [part.finished for part in parts]
@@ -80,6 +82,7 @@ def join(parts: Sequence[Run], name: str) -> Run:
         strict=any(part.strict for part in parts),
         controls=controls,
         passed_tests=passed,
+        deselected_tests=_left_out(parts),
         skipped_tests={test: why for part in parts for test, why in part.skipped_tests.items() if test not in passed},
         inventory={name: settings for part in parts for name, settings in part.inventory.items()},
         experiments=experiments,
@@ -99,8 +102,8 @@ def join(parts: Sequence[Run], name: str) -> Run:
 
 
 def _namespaces_of_night(run: Run) -> Sequence[str]:
-    """Return the policy's `night.namespaces`. An audit of manifests is no part of a night."""
-    return (run.profile.values.get("night") or {}).get("namespaces", ()) if run.coverage is None else ()
+    """Return the policy's `night.namespaces`, if the run is a night or a part of one."""
+    return (run.profile.values.get("night") or {}).get("namespaces", ()) if run.cluster.night else ()
 
 
 def _check(parts: Sequence[Run], *, is_night: bool) -> None:
@@ -113,6 +116,11 @@ def _check(parts: Sequence[Run], *, is_night: bool) -> None:
         return cluster.provider, cluster.label
 
     for part in parts:
+        ended = parse_timestamp(part.finished or part.started)
+        if any(each.cluster.night for each in parts) and parse_timestamp(last.started) - ended > runs.NIGHT:
+            raise JoinError(
+                f"{part.id} ended on {ended:%Y-%m-%d}, before the night of {last.id}; name the parts of one night"
+            )
         if place(part) != place(last):
             raise JoinError(
                 f"cannot join runs from different clusters: {part.id} ({part.cluster.label}), "
@@ -174,10 +182,20 @@ def _with_cluster_in_names(run: Run) -> Run:
 
 def _gaps(parts: Sequence[Run], namespaces: Iterable[str]) -> list[str]:
     """Return which parts of a night are missing or inconclusive."""
-    covered = {name for part in parts for name in part.cluster.night or [part.cluster.namespace]}
-    gaps = [f"no part has tested namespace {name}" for name in namespaces if covered.isdisjoint({name, ""})]
+    covered = {name for part in parts for name in part.cluster.night}
+    gaps = [f"no part has tested namespace {name}" for name in namespaces if name not in covered]
+    if left_out := _left_out(parts):
+        gaps.append(f"no part has selected {join_truncated(left_out, 3)}")
     ended_early = [part for part in parts if part.summary.exit_code not in (0, EXIT_FAILED)]
     return gaps + [f"the part {part.id} ({part.cluster.label}) is inconclusive" for part in ended_early]
+
+
+def _left_out(parts: Sequence[Run]) -> list[str]:
+    """Return the tests that all parts for the same cluster and namespaces have deselected."""
+    deselected = defaultdict(list)
+    for part in (part for part in parts if part.cluster.night):
+        deselected[part.cluster.name, part.cluster.night].append(set(part.deselected_tests))
+    return sorted({name for each in deselected.values() for name in set.intersection(*each)})
 
 
 def _unless_partial(control: Control, parts: Sequence[Run], namespaces: Iterable[str]) -> Control:
@@ -197,7 +215,7 @@ def _unless_partial(control: Control, parts: Sequence[Run], namespaces: Iterable
     ]
     if not lacking or control.verdict is Verdict.UNKNOWN:
         return control
-    if control.verdict is Verdict.FAIL:
+    if control.verdict in (Verdict.FAIL, Verdict.NOT_APPLICABLE):
         return replace(control, partial=True)
     reason = f"not evaluated for {join_truncated(list(dict.fromkeys(lacking)))}"
     return replace(control, partial=True, verdict=Verdict.UNKNOWN, reason=reason)

@@ -178,7 +178,7 @@ class Recorder:
     ) -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
         """Add the collector's name and error to its report."""
         report = yield
-        if report.failed:
+        if not report.passed:
             _annotate(report, collector, getattr(report, "call", None))
         return report
 
@@ -192,9 +192,12 @@ class Recorder:
         return report
 
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
-        """Record a file or directory that could not be collected."""
+        """Record a file or directory that could not be collected, or that skips itself."""
         if report.failed:
             self._add_failure(report)
+        elif report.skipped:
+            name = _described_test(report)["name"]
+            self.skipped_tests[name] = failed_tests.skip_reason(report, name)
 
     def pytest_keyboard_interrupt(self) -> None:
         """Note the interruption, because `pytest.exit` can end a run early with any exit code."""
@@ -231,7 +234,7 @@ class Recorder:
         elif report.passed and report.when == "call" and not test.get("built_in"):
             self.passed_tests.append(test["name"])
         elif report.skipped and not test.get("built_in") and test["name"] not in self.controls:
-            self.skipped_tests[test["name"]] = failed_tests.skip_reason(report)
+            self.skipped_tests[test["name"]] = failed_tests.skip_reason(report, test["name"])
         if report.when != "teardown":
             return
         for name, value in report.user_properties:

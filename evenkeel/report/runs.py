@@ -13,7 +13,7 @@ import re
 import secrets
 from collections.abc import Iterator
 from contextlib import suppress
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from urllib.parse import quote
 
@@ -30,6 +30,11 @@ lazy from evenkeel.report import points
 RUNS_DIRECTORY_ENV_VAR = "EVENKEEL_RUNS"
 LATEST_LINK_NAME = "latest"
 RUN_FILE = "run.json"
+NIGHT = timedelta(hours=12)
+"""The runs that start within this time before the last one belong to its night, such as an audit and its faults.
+
+A run that has both is a night by itself.
+"""
 MAX_RUNS_SEARCHED = 200  # how many sibling runs are searched for a comparable one
 _ID = re.compile(r"\d{8}T\d{6}Z-[0-9a-f]{4}")
 

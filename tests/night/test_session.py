@@ -83,3 +83,22 @@ def test_a_part_whose_application_is_down_has_one_report_with_every_kind_of_test
 def test_a_misspelled_night_is_invalid_input(start, tmp_path, section):
     (tmp_path / "evenkeel.yaml").write_text(f"night: {{{section}}}")
     assert start("evenkeel", "run").returncode == 4
+
+
+@pytest.mark.parametrize(("arguments", "names"), [(["test_own.py::test_passes"], ["test_passes"]), (["--lf"], [])])
+def test_a_path_or_a_repetition_without_failures_selects_no_fault(start, arguments, names):
+    done = start("pytest", "--evenkeel", "--collect-only", "-q", *arguments)
+    assert [line.partition("::")[2] for line in done.stdout.splitlines() if "::" in line] == names
+
+
+def test_a_file_that_skips_itself_is_listed_without_its_reason(start, tmp_path):
+    (tmp_path / "more").mkdir()
+    (tmp_path / "evenkeel.yaml").write_text("night: {namespaces: [shop], tests: [more]}")
+    assert start("pytest", "--evenkeel", "--collect-only").returncode == 4
+    (tmp_path / "more/test_a.py").write_text(OWN_TESTS)
+    (tmp_path / "more/test_b.py").write_text("import pytest\npytest.skip('hunter' + '2', allow_module_level=True)")
+    done = start("pytest", "--evenkeel", "-k", "test_a.py", "--run-dir=out")
+    run = runs.read_run(tmp_path / "out" / runs.RUN_FILE)
+    assert (done.returncode, list(run.skipped_tests)) == (0, ["more/test_b.py", "more/test_a.py::test_skips"])
+    assert "hunter2" not in (tmp_path / "out" / runs.RUN_FILE).read_text()
+    assert any("shop/web rollout" in name for name in run.deselected_tests)

@@ -169,7 +169,7 @@ def test_a_test_that_fails_in_the_base_too_fails_the_comparison(tmp_path: Path) 
 @pytest.mark.parametrize(
     ("files", "message"),
     [
-        ({}, "--suites own: it has no controls"),
+        ({}, "own: it has no controls"),
         ({"test_x.py": "def test_x(): ...", "team.py": "@control('APP-901')\ndef test_it(): ..."}, "in own/team.py"),
     ],
 )

@@ -39,7 +39,7 @@ def night(day=0, verdict=FAIL):
 def part(namespace, verdict=PASS, *, day=0, cluster="staging"):
     run = proved(day, verdict, f"{namespace}/web")
     run.controls = [replica_control(verdict, *[f"Deployment {namespace}/web"] * (verdict is FAIL))]
-    run.cluster = replace(run.cluster, name=cluster, namespace=namespace)
+    run.cluster = replace(run.cluster, name=cluster, namespace=namespace, night=(namespace,))
     run.profile = Profile(values={"night": {"namespaces": ["a", "b"]}, "scope": {"namespaces": [namespace]}})
     cell = Cell(scenario=Scenario.ROLLOUT, effect=Effect.OK)
     run.matrix = Matrix(rows=[Row(name=f"{namespace}/web", cells=[cell])], evaluated=True)
@@ -162,3 +162,22 @@ def test_a_table_breaks_only_between_words(columns):
     table.add_row(*[words] * columns)
     console.print(table)
     assert set(console.output.split()) - {"-"} == set(words.split())
+
+
+def test_an_audit_does_not_stand_in_for_the_part_of_a_namespace():
+    audit = part("b")
+    audit.cluster, audit.plan, audit.experiments = replace(audit.cluster, night=()), None, []
+    joined = merge.join([part("a"), audit], "joined")
+    assert (joined.summary.exit_code, "no part has tested namespace b" in conclusion.headline(joined)) == (5, True)
+
+
+def test_a_night_that_is_split_by_keywords_needs_every_test_in_some_part():
+    first, second = part("a"), part("a")
+    first.deselected_tests, second.deselected_tests = ["pod"], ["rollout"]
+    assert merge.join([first, part("b")], "joined").summary.exit_code == 5
+    assert merge.join([first, second, part("b")], "joined").summary.exit_code == 0
+
+
+def test_a_part_of_an_earlier_night_is_refused():
+    with pytest.raises(merge.JoinError):
+        merge.join([part("a"), part("b", day=1)], "joined")

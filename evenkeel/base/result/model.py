@@ -607,6 +607,7 @@ class Run(Struct, kw_only=True):
     skipped_tests: Annotated[
         dict[str, str], Meta(description="those that were skipped or failed as expected, each with the reason")
     ] = {}
+    deselected_tests: Annotated[list[str], Meta(description="the items of a night that `-k` or `--lf` left out")] = []
     experiments: list[Experiment] = []
     services: Annotated[list[ServiceResult], Meta(description="those of the plan and of all experiments")] = []
     loads: list[Load] = []

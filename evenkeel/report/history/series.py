@@ -12,13 +12,8 @@ from evenkeel.base.result.model import Run, parse_timestamp, timestamp
 from evenkeel.report import points
 from evenkeel.report.history.index import Index, IndexedRun
 from evenkeel.report.points import DOWN_NOW_SCENARIO, Kind, WaiverSummary
+from evenkeel.report.runs import NIGHT
 from evenkeel.report.trends import Trend, compute_trends
-
-NIGHT = timedelta(hours=12)
-"""The runs that start within this time before the last one belong to its night, such as an audit and its faults.
-
-A run that has both is a night by itself.
-"""
 
 
 class History(Struct, kw_only=True):
