@@ -32,10 +32,11 @@ def reason(run: Run) -> str:
             failures.append(f"{join_truncated(failed)} failed")
         return "; ".join(dict.fromkeys(failures)) or "a test failed"
     reasons = (
+        *run.problems,
         untested_reason(planned.untested),
         f"{count(len(planned.unconfirmed), 'weakness')} seen, but not confirmed" if planned.unconfirmed else "",
         _no_verdict([*faults, *run.loads]),
-        *(*run.problems, *planned.left_broken, *planned.gaps),
+        *(*planned.left_broken, *planned.gaps),
         services.exit_reason(run.services),
     )
     return next(filter(None, reasons), "nothing was tested") if code else ""
@@ -54,7 +55,7 @@ def untested_reason(untested: Sequence[Untested]) -> str:
 
 
 def policy_advice(run: Run) -> str:
-    """Return YAML for the policy that closes or accepts the gaps of a run; empty if it has none.
+    """Return the YAML that accepts the tests which keep a run from passing; empty if there are none.
 
     An acceptance is commented out, so that pasting all of it never hides a test.
     """
@@ -64,11 +65,10 @@ def policy_advice(run: Run) -> str:
     weak = {weakness.service for weakness in planned.unconfirmed}
     names = [str(test) for test in tests if (test.scenario or test.stage) and test.service not in weak]
     names += [name for gap in planned.gaps if (name := gap.partition(":")[0]).endswith(" autoscaler")]
-    lines = list(filter(None, [services.policy_advice(run.services, run.plan)]))
-    if names and run.summary.exit_code != EXIT_INTERRUPTED and not run.problems:
-        lines += ["# To pass without these tests, add them to the policy:", "# accept_untested:"]
-        lines += [f"#   - {json.dumps(name)}" for name in names]
-    return "\n".join(lines)
+    if not names or run.summary.exit_code == EXIT_INTERRUPTED or run.problems:
+        return ""
+    lines = ["# To pass without these tests, add them to the policy:", "# accept_untested:"]
+    return "\n".join([*lines, *(f"#   - {json.dumps(name)}" for name in names)])
 
 
 def _no_verdict(results: Sequence[Result | Load]) -> str:

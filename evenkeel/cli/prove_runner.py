@@ -169,7 +169,9 @@ def _conclude(plan_run: PlanRun, writer: RunWriter, *, is_interrupted: bool) -> 
     if plan_run.scope.service:
         _echo(prove_text.service_summary(findings.cells))
     _echo(prove_text.summary(writer.run, plan_run.scope.prefix) + "\n")
-    if advice := exit_text.policy_advice(writer.run):
+    for advice in filter(
+        None, (services.policy_advice(writer.run.services, writer.run.plan), exit_text.policy_advice(writer.run))
+    ):
         typer.echo(advice + "\n")
     for problem in writer.run.problems:
         _echo(f"WARNING: {problem}")

@@ -35,7 +35,7 @@ def diff_with_causes(previous: Run, run: Run, file: Path | None) -> RunDiff:
     trends = compute_trends(run_points)
     tests = [trend for trend in trends if trend.subject.kind in points.TEST_KINDS]
     kinds = {point.subject.kind for point in run_points[-1]}
-    shared = [trend for trend in tests if trend.history[before] and trend.history[-1]]
+    shared = [trend for trend in tests if trend.history[before] and trend.history[-1] and trend.has_applied]
     failed = {each.subject for each in run_points[before] if each.verdict is Verdict.FAIL}
     controls = {control.id for control in run.controls if control.layer != TESTS_LAYER}
     return RunDiff(
@@ -87,7 +87,7 @@ def _regressions(trends: Iterable[Trend], ids: Sequence[str], earlier: Iterator[
 
 def _changes(before: Run, run: Run, workloads: Iterable[str]) -> list[str] | None:
     """Return what differs in the workloads, their dependencies and the cluster; None unless both runs recorded that."""
-    own = [name for name in workloads if name in run.inventory]
+    own = list(dict.fromkeys(name for reference in workloads for name in _workloads_behind(run, reference)))
     if not own or not before.inventory:
         return None
     found = []
@@ -95,6 +95,16 @@ def _changes(before: Run, run: Run, workloads: Iterable[str]) -> list[str] | Non
         old = before.inventory.get(name)
         found += [f"{name} is new"] if old is None else _of_workload(name, old, run.inventory[name])
     return [*found, *_differences(_of_cluster(before), _of_cluster(run))]
+
+
+def _workloads_behind(run: Run, reference: str) -> list[str]:
+    """Return the workload, or for an object such as its budget the one of that name, or else those of its namespace."""
+    key = reference.partition(" ")[2]
+    keys = {name: name.partition(" ")[2] for name in run.inventory}
+    if reference in keys:
+        return [reference]
+    named = [name for name in keys if keys[name] == key]
+    return named or [name for name in keys if "/" in key and keys[name].partition("/")[0] == key.partition("/")[0]]
 
 
 def _with_dependencies(run: Run, workloads: Sequence[str]) -> list[str]:

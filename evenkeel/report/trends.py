@@ -44,6 +44,11 @@ class Trend(Struct, kw_only=True):
         return next((point for point in reversed(self.history) if point), None)
 
     @property
+    def has_applied(self) -> bool:
+        """Whether any run had something to judge."""
+        return any(point and point.verdict is not Verdict.NOT_APPLICABLE for point in self.history)
+
+    @property
     def title(self) -> str:
         """The most recent non-empty title."""
         return next((point.title for point in reversed(self.history) if point and point.title), "")

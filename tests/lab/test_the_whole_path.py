@@ -146,7 +146,8 @@ def test_no_acknowledged_write_is_lost(run: dict[str, Any]) -> None:
 
 def test_every_report_format_is_written_and_readable(directory: Path, run: dict[str, Any]) -> None:
     suite = ElementTree.parse(directory / "junit.xml").getroot()  # written by the run just now
-    assert len(list(suite.iter("testcase"))) == len(run["controls"]) + len(run["experiments"]) + len(run["services"])
+    names = {case.get("name", "").partition(" ")[0] for case in suite.iter("testcase")}
+    assert names >= {control["id"] for control in run["controls"] if control["verdict"] != "not-applicable"} | {*FAULTS}
     page = (directory / "report.html").read_text()
     assert all(fault in page for fault in FAULTS)
     assert "<svg" in page

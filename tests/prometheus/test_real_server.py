@@ -151,7 +151,8 @@ def test_an_invalid_or_partial_result_raises_an_error(server: Prometheus, query:
 
 
 def test_alerting_rules_come_with_their_health(server: Prometheus) -> None:
-    assert server.alert_rules() == [AlertRule("Always", "ok", firing=True), AlertRule("Broken", "err")]
+    rules = [AlertRule("Always", "ok", firing=True, interval_s=0.2), AlertRule("Broken", "err", interval_s=0.2)]
+    assert server.alert_rules() == rules
 
 
 @pytest.mark.parametrize("absolute", [True, False])

@@ -10,7 +10,7 @@ from msgspec import Meta
 from evenkeel.base.profile.section import Section
 from evenkeel.base.timing.durations import parse_duration
 
-Name = Annotated[str, Meta(pattern=r"^[a-z0-9][a-z0-9-]*\Z")]
+Name = Annotated[str, Meta(pattern=r"^[a-z0-9][a-z0-9-]*$")]
 Paths = tuple[Annotated[str, Meta(min_length=1)], ...]
 
 

@@ -30,8 +30,8 @@ class History(Struct, kw_only=True):
     later_errors: list[str] = []  # those about a run that may be later than the last one
 
     def trends_of_kind(self, kind: Kind) -> list[Trend]:
-        """Return the trends of one kind of subject."""
-        return [trend for trend in self.trends if trend.subject.kind == kind]
+        """Return the trends of one kind of subject, without the controls that never applied."""
+        return [trend for trend in self.trends if trend.subject.kind == kind and trend.has_applied]
 
     def matrix(self) -> tuple[dict[str, dict[str, Trend]], list[str]]:
         """Return the trends of the matrix cells by service and scenario, and the scenarios that occur."""

@@ -142,7 +142,7 @@ def summary(comparison: Comparison, side: int, escape: Callable[[str], str] = pr
         return f"{label}: no limit was evaluated."
     limits = count(len(evaluated), "limit")
     if not missed:
-        return f"{label} meets all of its {limits}."
+        return f"{label} meets all of its {limits} on durations."
     details = [
         f"{escape(fault.fault)} {escape(row.label)} ({_describe_excess(row.durations[side], row)})"
         for fault, row in missed

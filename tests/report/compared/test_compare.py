@@ -106,7 +106,7 @@ def test_summary_says_by_how_much_a_limit_was_missed() -> None:
     assert comparison_text.summary(comparison, 0) == (
         "default misses 1 of 2 limits: F-10 takeover of kube-scheduler (16.2 s, by 11.2 s)."
     )
-    assert comparison_text.summary(comparison, 1) == "fast meets all of its 2 limits."
+    assert comparison_text.summary(comparison, 1) == "fast meets all of its 2 limits on durations."
 
 
 def test_a_takeover_that_never_happened_misses_its_limit() -> None:

@@ -16,7 +16,7 @@ from evenkeel.kube.objects.cluster import Secret
 from evenkeel.kube.snapshot import manifests
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.report import regressions, runs, wording
-from tests.report.history.synthetic_runs import write_runs
+from tests.report.history.synthetic_runs import replica_control, write_runs
 from tests.report.history.test_weaknesses import FAIL, PASS, audit, generated_test_passed, proved
 
 SECRET = "hunter2"
@@ -126,3 +126,12 @@ def test_a_weakness_returns_after_its_generated_test_has_closed_it(tmp_path):
 def test_the_inventory_has_no_secret():
     assert "the preStop hook of container web" in (text := json.dumps(recorded()))
     assert SECRET not in text
+
+
+@pytest.mark.parametrize("subject", ["PodDisruptionBudget shop/web", "PodDisruptionBudget shop/budget"])
+def test_a_finding_on_another_object_is_explained_by_the_workloads_around_it(subject):
+    before, after = audit(0, PASS), audit(1, PASS)
+    before.controls, after.controls = [replica_control(PASS)], [replica_control(FAIL, subject)]
+    before.inventory, after.inventory = recorded(), recorded(image="web:2")
+    [regression] = regressions.diff_with_causes(before, after, None).regressions
+    assert "web:2" in " ".join(regression.changes)

@@ -67,7 +67,7 @@ class Relay:
     def _start(self, service: str) -> None:
         context = self._context
         progress.report(f"starting a relay to {service}")
-        context.applications = _nearby_application(context.rest, service)
+        context.applications = _nearby_application(context.rest, service, context.cluster.confined_to)
         session = safety_session.for_cluster(context.cluster)
         session.acquire_lease(context.rest)
         session.guard.check()
@@ -178,13 +178,14 @@ def _is_disconnected() -> bool:
     return bool(log.connected.error) and clock.now() > log.confirmed_at + REPLACE_AFTER_S
 
 
-def _nearby_application(rest: Rest, reference: str) -> list[Application]:
+def _nearby_application(rest: Rest, reference: str, confined_to: str) -> list[Application]:
     """Return a list with the workload that the relay pod is modelled on, or an empty list.
 
     The relay pod may use that workload's image and join its mesh. It is the workload behind the Service `reference` if
     there is one, and otherwise the workload behind another Service in the same namespace.
     """
     namespace, name, _ = routes.split(reference)
+    namespace = confined_to or namespace  # the part of a night also has the addresses of the other parts
     others = (service.name for service in rest.items(resource_path("services", namespace), Service))
     for service in (name, *others):
         with suppress(ClusterError):
