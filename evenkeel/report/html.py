@@ -15,7 +15,18 @@ import msgspec
 from markupsafe import Markup
 
 from evenkeel.base.result.model import Control, Finding, Proof, Run, Verdict, VerdictCounts, parse_timestamp
-from evenkeel.report import graph, graph_layout, load_chart, overview, page, teams, timeline, weaknesses, wording
+from evenkeel.report import (
+    graph,
+    graph_layout,
+    load_chart,
+    overview,
+    page,
+    results,
+    teams,
+    timeline,
+    weaknesses,
+    wording,
+)
 from evenkeel.report.fixes import Fix, fixes_title
 from evenkeel.report.matrix import only_tested
 from evenkeel.report.scopes import Scopes
@@ -47,6 +58,7 @@ def render(run: Run, digest: str = "") -> str:
         ],
         experiments=[(number, e, timeline.draw(e), timeline.events(e)) for number, e in faults],
         folds_passes=sum(e.verdict is Verdict.PASS for e in run.experiments) > MAX_OPEN_PASSES,
+        tests=results.planned_and_own(run),
         scopes=scopes,
         teams=teams.totals([run]),
         team_columns=teams.COLUMNS,

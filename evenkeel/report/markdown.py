@@ -12,7 +12,7 @@ from markupsafe import Markup
 
 from evenkeel.base.result.model import Run, Verdict, VerdictCounts
 from evenkeel.base.result.probe_summary import describe_probes
-from evenkeel.report import coverage, environments, matrix, matrix_notes, page, teams, weaknesses, wording
+from evenkeel.report import coverage, environments, matrix, matrix_notes, page, results, teams, weaknesses, wording
 from evenkeel.report.escaping import escape_markdown
 from evenkeel.report.fixes import fixable_rows, fixes_title, rank_fixes
 
@@ -50,6 +50,7 @@ def render(run: Run) -> str:
                 "Text of logs and exceptions": run.private_text,
             },
             rows=rows,
+            tests=results.planned_and_own(run),
             scenarios=matrix.columns(rows),
             weaknesses=weaknesses.of_run(run),
             fixes=rank_fixes(fixable_rows(run, rows), run.controls)[:MAX_FIXES],

@@ -65,6 +65,11 @@ class TestResult(Struct, frozen=True, kw_only=True):
     weaknesses: tuple[Weakness, ...] = ()
 
     @property
+    def outcome(self) -> str:
+        """One line on why it did not pass, or else on what was measured."""
+        return self.message.partition("\n")[0] or self.measured
+
+    @property
     def label(self) -> str:
         """The name, with the requirement if it is a control."""
         return f"{self.name} {self.title}" if self.kind is TestKind.CONTROL else self.name
@@ -73,6 +78,12 @@ class TestResult(Struct, frozen=True, kw_only=True):
 def of_run(run: Run) -> list[TestResult]:
     """Return the controls that apply, the planned tests, the load tests, the own tests and the remaining faults."""
     return [*_controls(run), *beside_controls(run)]
+
+
+def planned_and_own(run: Run) -> list[TestResult]:
+    """Return the planned tests that apply and the user's tests, the worst first. Pages have the rest in other lists."""
+    planned = (test for test in _planned(run, run.plan or PlanResult()) if test.verdict is not Verdict.NOT_APPLICABLE)
+    return sorted([*planned, *_own(run)], key=lambda test: VERDICTS.index(test.verdict))
 
 
 def beside_controls(run: Run) -> list[TestResult]:

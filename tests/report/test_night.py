@@ -181,3 +181,8 @@ def test_a_night_that_is_split_by_keywords_needs_every_test_in_some_part():
 def test_a_part_of_an_earlier_night_is_refused():
     with pytest.raises(merge.JoinError):
         merge.join([part("a"), part("b", day=1)], "joined")
+
+
+def test_the_page_and_the_summary_name_each_own_test():
+    for document in (html.render(night()), markdown.render(night()).replace("\\", "")):
+        assert ("test_checkout" in document, "test_later" in document) == (True, True)
