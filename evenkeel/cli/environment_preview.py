@@ -97,7 +97,7 @@ class Preview:
             lines.append(f"The policy needs the address of {join_truncated(absent)}, which is in no manifest.")
         if self.size.untestable and not self.only_suites:
             untestable = ", ".join(scenario.label for scenario in self.size.untestable)
-            lines.append(f"These scenarios will be `unknown`, because the cluster is too small: {untestable}.")
+            lines.append(f"These scenarios are not tested, because the cluster is too small: {untestable}.")
         return lines
 
     def show(self, scope: Scope, seconds: float, *, is_default_time: bool = False) -> int:

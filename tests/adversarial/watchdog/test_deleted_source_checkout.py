@@ -24,7 +24,8 @@ def test_watchdog_rolls_back_after_the_checkout_is_deleted(run: Start, api: Fake
     runner = run(experiment="node-drain", directory=copy, environment={"PYTHONPATH": str(copy)})
     runner.wait_until(lambda: api.cordoned() != [])
     assert runner.watchdog.cwd() == str(copy)
-    shutil.rmtree(copy)
+    shutil.rmtree(copy, ignore_errors=True)  # the runner may be writing bytecode
+    assert not list(copy.rglob("*.py"))
     runner.process.kill()
     assert runner.is_cleaned_up(), runner.leftovers()
     assert api.cordoned() == []

@@ -143,7 +143,11 @@ def test_a_failing_clean_up_is_reported_without_hiding_an_interruption() -> None
 
 @pytest.mark.parametrize("place", ["before", "after"])
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM])
-def test_a_signal_within_a_fixture_ends_the_run_after_the_whole_clean_up(place: str, number: signal.Signals) -> None:
+def test_a_signal_within_a_fixture_ends_the_run_after_the_whole_clean_up(
+    place: str, number: signal.Signals, request: pytest.FixtureRequest
+) -> None:
+    previous = signal.signal(number, signal.default_int_handler)  # a background job ignores SIGINT
+    request.addfinalizer(lambda: signal.signal(number, previous))
     signalling = journey(**{place: f"time.sleep(0.2); os.kill(os.getpid(), {number:d}); time.sleep(0.5)"})
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(interrupt, "requests_to_end", [])
