@@ -79,8 +79,11 @@ def skip_reason(report: pytest.TestReport | pytest.CollectReport, name: str) -> 
     """Return what may be shown of why a test was skipped, or was expected to fail. It may quote an exception."""
     outcome, reason = "failed as expected", getattr(report, "wasxfail", None)
     if reason is None:
-        outcome, reason = "skipped", report.longrepr[2] if isinstance(report.longrepr, tuple) else ""
-    if reason := reason.removeprefix("Skipped: "):
+        outcome, reason = (
+            "skipped",
+            report.longrepr[2].removeprefix("Skipped: ") if isinstance(report.longrepr, tuple) else "",
+        )
+    if reason:
         outcome += f": {redact.text(free_text.quote(reason, name))}"
     return shorten(outcome, MAX_MESSAGE_LENGTH, placeholder=" …")
 

@@ -184,5 +184,5 @@ def test_a_part_of_an_earlier_night_is_refused():
 
 
 def test_the_page_and_the_summary_name_each_own_test():
-    for document in (html.render(night()), markdown.render(night()).replace("\\", "")):
+    for document in (html.render(night()), markdown.render(night()).replace("&#95;", "_")):
         assert ("test_checkout" in document, "test_later" in document) == (True, True)
