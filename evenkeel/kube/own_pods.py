@@ -83,7 +83,7 @@ def dry_run(rest: Rest, namespace: str, manifest: Mapping[str, Any]) -> None:
     try:
         admission.dry_run(rest, namespace, {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec})
     except RestError as error:
-        if "cannot create resource" in str(error):
+        if admission.is_unauthorized(error):
             return
         if not admission.is_rejection(error) or admission.EXCEEDED_QUOTA in str(error):
             raise

@@ -32,6 +32,10 @@ _AFTER_KILL = (
     "kept-alive connections and exit. If it does so already, raise `terminationGracePeriodSeconds`."
 )
 _WEAKNESSES = {
+    WeaknessKind.NEW_PODS_FAIL: (
+        "New pods fail: {service} works only until its pods are replaced, as after a node failure.",
+        "Correct what keeps new pods from working, before anything replaces the running ones.",
+    ),
     WeaknessKind.READY_TOO_EARLY: (
         "Ready too early: new pods of {service} get requests before they can serve them.",
         "Let its readiness probe succeed only when it has warmed up.",

@@ -107,6 +107,7 @@ class Invariant(StrEnum):
 class WeaknessKind(StrEnum):
     """The name of a violation or of advice: its cause if the evidence shows one, and otherwise its symptom."""
 
+    NEW_PODS_FAIL = "new-pods-fail"
     READY_TOO_EARLY = "ready-too-early"
     CUT_AT_SHUTDOWN = "cut-at-shutdown"
     KILLED_AT_SHUTDOWN = "killed-at-shutdown"

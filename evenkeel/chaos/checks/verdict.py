@@ -12,6 +12,7 @@ from evenkeel.chaos.result import FAIL, NOT_APPLICABLE, PASS, UNKNOWN, Check, Re
 
 INTEGRITY_CHECKS = ("acknowledged-writes", "data", "single-leader")
 """The checks whose failure no change by somebody else excuses."""
+NEW_PODS_CHECK = "new-pods"  # it fails in the place of a fault whose replacements would not work
 _ENDED = Decision(PASS, "the fault was proven and has ended")
 
 
@@ -118,7 +119,8 @@ def _not_run(record: ExperimentRecord) -> Decision | None:
     if record.not_applicable:
         return Decision(NOT_APPLICABLE, record.not_applicable)
     if record.refusals:
-        return Decision(UNKNOWN, "; ".join(record.refusals))
+        has_defect = any(check.name == NEW_PODS_CHECK for check in record.checks)
+        return Decision(FAIL if has_defect else UNKNOWN, "; ".join(record.refusals))
     if not record.injected:
         return Decision(UNKNOWN, "; ".join(record.problems) or "nothing was injected")
     return None

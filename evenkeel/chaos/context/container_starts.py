@@ -42,7 +42,7 @@ def until_liveness_probes_s(pods: Iterable[Pod], now: float) -> float:
 def until_liveness_verdict_s(pod: Pod, now: float) -> float:
     """Return the seconds from the Unix time `now` by which a liveness probe that always fails has had its effect."""
     probes = filter(None, (container.liveness_probe for container in _containers(pod)))
-    return until_liveness_probes_s([pod], now) + max(map(failure_time_s, probes), default=0.0)
+    return max([0.0, *_remaining_delays_s(pod, now)]) + max(map(failure_time_s, probes), default=0.0)
 
 
 def _remaining_delays_s(pod: Pod, now: float) -> Iterator[float]:

@@ -25,7 +25,7 @@ from evenkeel.chaos.context.application import (
 from evenkeel.chaos.experiment.permissions import CONTROL_PLANE_PERMISSIONS, NODE_POD_PERMISSIONS, common
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.fault import Fault
-from evenkeel.chaos.faults.pods import canary
+from evenkeel.chaos.new_pods import evidence
 from evenkeel.chaos.safety import blast_radius, portable, run_namespace, staged_updates
 from evenkeel.chaos.safety.preflight import APP_NAMESPACE, Permission, allow
 from evenkeel.kube.clusters.cluster import Capability
@@ -89,10 +89,20 @@ def _cluster_permissions(
     for fault in faults:
         of_fault = fault_permissions(fault.requirements.permissions, applications)
         needed.update(of_fault, portable.permissions(of_fault))
-        needed.update((*NODE_POD_PERMISSIONS, *canary.NODE_PERMISSIONS) if fault.requirements.capabilities else ())
+        needed.update(NODE_POD_PERMISSIONS if fault.requirements.capabilities else ())
+        places = {*(app.namespace for app in applications), *_ends_pods_in(fault, of_fault)}
+        needed.update(right.within(namespace) for right in evidence.PERMISSIONS for namespace in places)
         if reaches_other_namespaces(fault):
             needed.update(blast_radius.PERMISSIONS, staged_updates.PERMISSIONS)
     return needed.difference(CONTROL_PLANE_PERMISSIONS if managed else ())
+
+
+def _ends_pods_in(fault: Fault, permissions: Sequence[Permission]) -> set[str]:
+    """Return the namespaces in which a fault may end others' pods. The empty name stands for all."""
+    ending = (("delete", "pods"), ("create", "pods/eviction"))
+    namespaces = {right.namespace for right in permissions if (right.verb, right.resource) in ending}
+    hits_machines = fault.requirements.capabilities and not fault.hits_only_pods
+    return (namespaces - {run_namespace.NAMESPACE}) | ({""} if hits_machines else set())
 
 
 def namespace_manifests(
@@ -118,7 +128,7 @@ def namespace_manifests(
         *common(apps, confined_to=namespace),
         *(
             msgspec.structs.replace(permission, namespace=namespace)
-            for permission in (*PLAN_PERMISSIONS, *probe_pod.SECRET_PERMISSIONS)
+            for permission in (*PLAN_PERMISSIONS, *probe_pod.SECRET_PERMISSIONS, *evidence.PERMISSIONS)
         ),
     }
     for app in apps:

@@ -21,6 +21,7 @@ from evenkeel.chaos.faults.experiment import Experiment
 from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NotApplicableError
+from evenkeel.chaos.new_pods import evidence
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.safety import lease, run_namespace, safety_session
 from evenkeel.chaos.safety.journal import JournalError
@@ -163,6 +164,7 @@ def dry_run(
                 experiment_run.context, fault, victim, experiment_run.profile.disruption.disposable_data
             )
             refusals += [str(refusal) for refusal in injection.refusals(experiment_run, victim, radius)]
+            refusals = refusals or list(map(str, evidence.known_obstacles(experiment_run.context, radius.ended)))
             try:
                 rollback = fault.rollback(experiment_run.context, victim)
                 undo = rollback.text if rollback else "not needed, the cluster recovers by itself"

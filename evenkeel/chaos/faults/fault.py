@@ -123,8 +123,6 @@ class Fault(ABC):
     """
     replaces_pods: bool = False
     """Whether the fault only replaces pods of its applications, so that nothing in it explains a crash of a new pod."""
-    tries_new_pods: bool = False
-    """Whether `inject` itself sees a new pod stay healthy before it gives up several, so that the block need not."""
     allowed_scaling: Collection[Scaling] = ()
     """The directions in which others, such as an autoscaler, may scale the application during the fault. Such scaling
     only starts or stops pods as the fault does anyway, so it is no excuse for a failed request.

@@ -117,6 +117,11 @@ def refusals(
     return found
 
 
+def ended_pods(footprints: Sequence[Footprint], pods: Iterable[Pod]) -> list[Pod]:
+    """Return the pods whose containers may end, so that new ones must take over."""
+    return [pod for pod in pods if any(_ends(footprint, pod) for footprint in footprints)]
+
+
 def workload_name(pod: Pod) -> str:
     """Return a name such as "Job shop/backup", or an empty string for a pod whose loss can do no lasting damage."""
     is_expendable = pod.finished or pod.static or pod.metadata.deletion_timestamp or _is_evenkeels(pod)

@@ -20,6 +20,7 @@ from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.rest import Rest, resource_path
 
 VERSION = 1
+_HOLD_S = 109  # the `minReadySeconds` that held a rollout at its first new pods
 _DEFAULT_MANAGER = "python-urllib3"  # the API server derives it from the User-Agent
 
 
@@ -33,6 +34,21 @@ def migrated(change: Rollback, version: int) -> Rollback:
     if change.action == "restore-deployments" and any("revert" in item for item in change.args["deployments"]):
         return replace(change, action="restore-deployments-v0")
     return change
+
+
+def without_hold(cluster: Cluster, namespace: str, rollout: Mapping[str, Any]) -> dict[str, Any]:
+    """End the hold of a rollout that was recorded with `min_ready_s`, and return its other arguments.
+
+    Records in the cluster have no version, so this argument itself tells such a rollout.
+    """
+    arguments = dict(rollout)
+    if (original_s := arguments.pop("min_ready_s", None)) is not None:
+        rest, path = Rest.for_cluster(cluster), resource_path("apps/v1/deployments", namespace, rollout["deployment"])
+        if (workload := rest.find(path, dict)) and workload["spec"].get("minReadySeconds") == _HOLD_S:
+            # The template goes back at the same time, or the end of the hold would release the test revision.
+            tag = {"annotations": {"evenkeel.dev/revision": None}}
+            rest.merge(path, {"spec": {"minReadySeconds": original_s, "template": {"metadata": tag}}})
+    return arguments
 
 
 @rollback_action("uncordon-node-v0")

@@ -138,6 +138,13 @@ class _Probes(_Run):
         return home if home == NAMESPACE else self.namespace
 
 
+class _TrialPod(_InNamespace):
+    pod: Annotated[str, Meta(pattern=r"\Aevenkeel-trial-[0-9a-f]+\Z")]
+
+    def place(self, home: str) -> str:
+        return home if home == NAMESPACE else self.namespace
+
+
 class _Cordon(_Arguments):
     node: Name
     provider_id: str = ""
@@ -176,6 +183,7 @@ ARGUMENTS: Mapping[str, type[_Arguments]] = {
     "restore-replicas-and-schedulability": _ReplicasAndCordons,
     "delete-probe-pods": _Probes,
     "delete-probe-secrets": _Probes,
+    "delete-trial-pod": _TrialPod,
     "delete-probe-config-maps": _Run,
     "uncordon-node": _Cordon,
     "delete-helper-pod": _HelperPod,

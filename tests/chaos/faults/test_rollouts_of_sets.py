@@ -22,8 +22,9 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import role, runner
 from evenkeel.chaos.faults import catalogue
-from evenkeel.chaos.faults.pods import canary, revisions, rollback_progress, templates
+from evenkeel.chaos.faults.pods import revisions, rollback_progress, templates
 from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION
+from evenkeel.chaos.new_pods import canary
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError
 from evenkeel.kube.objects.pod import Pod

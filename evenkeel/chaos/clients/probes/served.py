@@ -112,7 +112,7 @@ def judge(name: str, sent: Sequence[Sent], routes: Collection[str] = ROUTES) -> 
 
 def describe(sent: Sequence[Sent]) -> str:
     return "; ".join(
-        dict.fromkeys(f"{request.probe.probe}: {_response(request.calls)}{_doubt(request)}" for request in sent)
+        dict.fromkeys(f"{request.probe.probe}: {usual_response(request.calls)}{_doubt(request)}" for request in sent)
     )
 
 
@@ -130,7 +130,7 @@ def _status(call: Call) -> int:
     return call.status if isinstance(call, Sample) else 0
 
 
-def _response(calls: Sequence[Call]) -> str:
+def usual_response(calls: Sequence[Call]) -> str:
     responses = Counter(call.error or (f"status {_status(call)}" if _status(call) else "ok") for call in calls)
     return responses.most_common(1)[0][0] if responses else "no response"
 

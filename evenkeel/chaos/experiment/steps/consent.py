@@ -30,6 +30,7 @@ class BlastRadius(msgspec.Struct, frozen=True):
     error: str = ""
     footprints: Sequence[Footprint] = ()
     irreversible: list[Refusal] = []  # refusals that apply even with --accept-outage
+    ended: Sequence[Pod] = ()  # the pods whose containers may end
 
     def describe(self) -> list[str]:
         if self.error:
@@ -58,7 +59,7 @@ def blast_radius(
         except ClusterError as error:
             footprints = fault.disruption.worst_case(context, victim) if fault.disruption.may_delete_pods else []
             worst = of_footprints(context, footprints, disposable_data)
-            radius = BlastRadius(error=str(error), irreversible=worst.irreversible)
+            radius = BlastRadius(error=str(error), irreversible=worst.irreversible, ended=worst.ended)
         else:
             radius = of_footprints(context, footprints, disposable_data, is_recheck=is_recheck)
         if radius.irreversible or context.cluster.disposable:
@@ -107,6 +108,7 @@ def of_footprints(
         error=doubt,
         footprints=footprints,
         irreversible=refused,
+        ended=irreversible.ended_pods(footprints, pods),
     )
 
 

@@ -15,10 +15,8 @@ from evenkeel.chaos.context.application import TEMPLATE_KINDS
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import consent, new_pods, selection
-from evenkeel.chaos.experiment.steps.preparation import NotStartedError
 from evenkeel.chaos.faults import catalogue
 from evenkeel.chaos.faults.changes import pruned_revisions
-from evenkeel.chaos.faults.pods.crashes import NewPodError
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.history.poll_history import NEVER
@@ -98,13 +96,10 @@ def prepare(run: ExperimentRun) -> None:
     """Choose the victim and record its rollback. Raises `NoVictimError`, `RefusedError` or `GuardError`."""
     fault = run.fault
     victim = selection.select(run.context, fault)
-    _accept(run, victim)
-    if at_stake := _try_new_pods(run):
+    radius = _accept(run, victim)
+    if new_pods.require_evidence(run, radius.ended):  # the cluster may have changed during the trial
         victim = selection.select(run.context, fault)
-        _accept(run, victim)
-        if not run.disrupted_nodes and new_pods.pods_at_stake(run) < at_stake:
-            observed = "would hit fewer pods, because one was replaced to see that new pods work"
-            raise RefusedError([Refusal(str(victim), observed, "select the pods by their labels")])
+        new_pods.require_evidence(run, _accept(run, victim).ended)
     run.injection.hit = _applications_hit(run.context, victim)
     for service in run.injection.blast_radius:
         progress.report(f"accepted outage: {service}")
@@ -122,13 +117,6 @@ def prepare(run: ExperimentRun) -> None:
         fault.requirements.setup(context, victim)
     if context.cluster.needs_shell(capabilities) and victim.nodes:
         context.cluster.connect_nodes(victim.nodes)  # before the baseline, so that no pod has to start within the fault
-
-
-def _try_new_pods(run: ExperimentRun) -> float:
-    try:
-        return new_pods.try_first(run)
-    except NewPodError as error:
-        raise NotStartedError(f"not started: {error}") from error
 
 
 def _require_own_rollback(run: ExperimentRun, rollback: Rollback) -> None:
@@ -150,7 +138,7 @@ def recheck(run: ExperimentRun) -> None:
         _accept(run, run.victim, is_recheck=True)
 
 
-def _accept(run: ExperimentRun, victim: Victim, *, is_recheck: bool = False) -> None:
+def _accept(run: ExperimentRun, victim: Victim, *, is_recheck: bool = False) -> consent.BlastRadius:
     """Make `victim` the run's victim, and record its blast radius. Raises `RefusedError` if it must not be hit."""
     run.context.node_list.follow(victim.nodes)
     selection.require_labels(run.context, victim)
@@ -162,6 +150,7 @@ def _accept(run: ExperimentRun, victim: Victim, *, is_recheck: bool = False) -> 
     run.victim = victim
     run.injection.footprints = radius.footprints
     run.injection.blast_radius = radius.describe()
+    return radius
 
 
 def read_evidence(run: ExperimentRun) -> None:
@@ -207,11 +196,7 @@ def inject(run: ExperimentRun) -> None:
     guard.check()
     run.monitor.check()
     run.times.injected = clock.now()
-    try:
-        run.fault.inject(run.context.with_guard(guard.check, run.monitor.change), run.victim)
-    except NewPodError as error:
-        run.injection.has_crashed = True
-        run.monitor.stop(f"{new_pods.CONDITION}: {error}")
+    run.fault.inject(run.context.with_guard(guard.check, run.monitor.change), run.victim)
     run.times.injection_finished = clock.now()
     guard.check()  # raises if this process was paused, so that the change is rolled back at once
     logger.info("injected %s: %s", run.fault.title, run.victim)

@@ -10,8 +10,8 @@ from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.application import STATEFUL_SET
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, is_rolling_out
 from evenkeel.chaos.faults.fault import BlockEnd, UnprovenError
-from evenkeel.chaos.faults.pods.crashes import start_failure
 from evenkeel.chaos.faults.pods.revisions import kept_pods
+from evenkeel.chaos.new_pods.crashes import start_failure
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.objects.workload import StatefulSet
 from evenkeel.model.simulation.controllers.revisions import revision_of

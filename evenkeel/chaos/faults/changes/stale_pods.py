@@ -20,8 +20,9 @@ from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import desired_replicas
-from evenkeel.chaos.faults.pods import canary, crashes, rollback_progress
+from evenkeel.chaos.faults.pods import rollback_progress
 from evenkeel.chaos.faults.pods.app_pods import binding_budgets
+from evenkeel.chaos.new_pods import canary, crashes
 from evenkeel.chaos.safety import overlap
 from evenkeel.chaos.safety.blast_radius import LIST_TIMEOUT_S, read_pods
 from evenkeel.chaos.safety.preflight import budget_violations
@@ -136,7 +137,8 @@ def _replace_in(
     complete_since = math.inf  # infinite while the workload is not complete
     stale: list[Pod] = []
     obstacle = ""
-    original = {pod.metadata.uid for pod in read_pods(rest, app.namespace)}
+    before = read_pods(rest, app.namespace)
+    original = {pod.metadata.uid for pod in before}
     for _ in progress.attempts(POLL_S):
         if not (app.is_known_by_pods or application.exists(rest, app)):
             return ""  # the workload was deleted
@@ -158,7 +160,9 @@ def _replace_in(
         victim = min(stale, key=lambda pod: pod.ready)
         if victim.ready:
             try:
-                crashes.raise_if_crashed(rest, pods, original)
+                crashes.require_same_work(
+                    rest, pods, list(filter(application.owns(rest, app, workload.spec.selector), before))
+                )
             except crashes.NewPodError as error:
                 obstacle = str(error)
                 break

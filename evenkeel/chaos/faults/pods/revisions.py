@@ -19,12 +19,13 @@ from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.context.application import CONTROLLER_REVISION_KINDS, DEPLOYMENT, Application, Workload, exists
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas, targeted
 from evenkeel.chaos.faults.observation import Observation
-from evenkeel.chaos.faults.pods import controller_revisions, crashes, replica_sets, templates
+from evenkeel.chaos.faults.pods import controller_revisions, replica_sets, templates
 from evenkeel.chaos.faults.pods.templates import Template
 from evenkeel.chaos.history.observer import Poller
+from evenkeel.chaos.new_pods import crashes, evidence
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.safety.preflight import RefusedError
-from evenkeel.chaos.safety.rollback import IncompleteRollbackError, RollbackError, rollback_action
+from evenkeel.chaos.safety import journal_versions, preflight
+from evenkeel.chaos.safety.rollback import IncompleteRollbackError, rollback_action
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.merging import undone, value_at
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, StatefulSet, pod_ordinals
@@ -93,7 +94,7 @@ def with_test_revision(template: Template, tag: str, probes: Probes) -> Template
 def without_test_revision(template: Template, tag: str, probes: Probes) -> Template:
     """Return a copy of the template with the changes of `with_test_revision` undone. Others' changes are kept."""
     template = deepcopy(template)
-    if value_at(template, ("metadata", "annotations", TAG_ANNOTATION)) == tag:
+    if _tag_of(template) == tag:
         del template["metadata"]["annotations"][TAG_ANNOTATION]
         if not template["metadata"]["annotations"]:
             del template["metadata"]["annotations"]
@@ -258,7 +259,6 @@ def restore_deployment(
     tag: str,
     probes: Probes,
     kind: str = DEPLOYMENT,
-    min_ready_s: int | None = None,
 ) -> None:
     """Revert the pod template, and delete the test revision so that `kubectl rollout undo` never returns to it.
 
@@ -266,33 +266,36 @@ def restore_deployment(
 
     Raises:
         RollbackError: The revision's pods are not replaced in time.
-        IncompleteRollbackError: Only pods of the revision serve and new pods crash, so the revision stays.
+        IncompleteRollbackError: Only pods of the revision serve and new pods may not work, so the revision stays.
     """
     app = Application(kind, namespace, deployment)
     context = ExperimentContext(cluster, Rest.for_cluster(cluster), [app])
     pods = context.app_pods() if not probes and exists(context.rest, app) else []
-    ready = {pod.metadata.uid: pod.annotations.get(TAG_ANNOTATION) for pod in pods if pod.ready}
-    if set(ready.values()) != {tag}:
-        revert_template(context.rest, app, tag, probes, min_ready_s)
+    ready = [pod for pod in pods if pod.ready]
+    # If somebody else has reverted the template, the rollout back is theirs.
+    is_at_stake = {pod.annotations.get(TAG_ANNOTATION) for pod in ready} == {tag}
+    if not (is_at_stake and _tag_of(templates.read(context.rest, app)) == tag):
+        revert_template(context.rest, app, tag, probes)
         _remove(context.rest, app, tag, probes)
         return
 
     def check() -> None:
-        crashes.raise_if_crashed(context.rest, context.app_pods(), ready)
+        crashes.require_same_work(context.rest, context.app_pods(), ready)
 
+    then = f"Then remove the annotation {TAG_ANNOTATION} from the pod template of {app}"
+    if obstacles := evidence.arisen_obstacles(context, ready):
+        raise IncompleteRollbackError(f"{preflight.describe(obstacles)}. {then}")
     try:
         check()
-        templates.roll_out(context, lambda template: without_test_revision(template, tag, {}), min_ready_s)
-        revert_template(context.rest, app, tag, probes, min_ready_s)
+        revert_template(context.rest, app, tag, probes)
         _remove(context.rest, app, tag, probes, check)
-    except RefusedError as error:
-        raise RollbackError(f"{app} is not rolled back yet: {error}") from error
     except crashes.NewPodError as error:
-        release = templates.released(min_ready_s)
-        templates.change(context.rest, app, lambda template: with_test_revision(template, tag, {}), release)
-        raise IncompleteRollbackError(
-            f"{error}. Then remove the annotation {TAG_ANNOTATION} from the pod template of {app}"
-        ) from error
+        templates.change(context.rest, app, partial(with_test_revision, tag=tag, probes={}))
+        raise IncompleteRollbackError(f"{error}. {then}") from error
+
+
+def _tag_of(template: Template) -> Any:
+    return value_at(template, ("metadata", "annotations", TAG_ANNOTATION))
 
 
 def _remove(rest: Rest, app: Application, tag: str, probes: Probes, check: Callable[[], None] = lambda: None) -> None:
@@ -306,12 +309,10 @@ def _remove(rest: Rest, app: Application, tag: str, probes: Probes, check: Calla
 @rollback_action("restore-deployments")
 def restore_deployments(cluster: Cluster, namespace: str, deployments: Sequence[Mapping[str, Any]]) -> None:
     """Each item has the other arguments of `restore_deployment`. All are tried, and the first error is raised."""
-    run_concurrently(
-        lambda index: restore_deployment(cluster, namespace, **deployments[index]), range(len(deployments))
-    )
+    items = [journal_versions.without_hold(cluster, namespace, item) for item in deployments]
+    run_concurrently(lambda index: restore_deployment(cluster, namespace, **items[index]), range(len(items)))
 
 
-def revert_template(rest: Rest, app: Application, tag: str, probes: Probes, min_ready_s: int | None = None) -> None:
-    """Remove the test revision from the workload's template, and end a hold. Raises `RestError`."""
-    revert = partial(without_test_revision, tag=tag, probes=probes)
-    templates.change(rest, app, revert, templates.released(min_ready_s))
+def revert_template(rest: Rest, app: Application, tag: str, probes: Probes) -> None:
+    """Remove the test revision from the workload's template. Raises `RestError`."""
+    templates.change(rest, app, partial(without_test_revision, tag=tag, probes=probes))

@@ -26,7 +26,7 @@ from evenkeel.chaos.faults.fault import Evidence, Fault, Timing
 from evenkeel.chaos.faults.fault_checks import During
 from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.observers import Poll, Steps
-from evenkeel.chaos.faults.pods import app_pods, canary, controller_revisions, revisions, templates
+from evenkeel.chaos.faults.pods import controller_revisions, revisions, templates
 from evenkeel.chaos.faults.pods.revisions import RolloutState
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
@@ -202,7 +202,6 @@ class RollingUpdate(Fault):
     variants_with_harmless_revision = (GOOD_REVISION_VARIANT,)
     is_gradual = True
     replaces_pods = True
-    tries_new_pods = True
     restores_values = True
     allowed_scaling = (Scaling.UP, Scaling.DOWN)
     requirements = Requirements(
@@ -210,7 +209,7 @@ class RollingUpdate(Fault):
         permissions=(
             Permission("patch", "deployments", "apps", APP_NAMESPACE),
             *allow("list create delete", "replicasets", "apps", APP_NAMESPACE),
-            *pod_deletion.APP_PERMISSIONS,  # for the canary
+            *pod_deletion.APP_PERMISSIONS,  # for the pods of a StatefulSet that never become Ready
         ),
     )
     disruption = FaultDisruption(safeguards=(require_working_strategy,), footprints=rollout_footprints)
@@ -262,14 +261,7 @@ class RollingUpdate(Fault):
 def _roll_out(context: ExperimentContext, victim: Victim) -> None:
     app = context.applications[0]
     probes = _replaced_probes(context, victim)
-    edit = partial(revisions.with_test_revision, tag=victim.tag, probes=probes)
-    if victim.variant == GOOD_REVISION_VARIANT:
-        templates.roll_out(context, edit, _min_ready_s(context))
-        return
-    # A bad revision stalls by itself, but new pods must replace those that it has cost.
-    if not canary.has_succeeded(context) and revisions.rollout_bounds(context.workload()).unavailable > 1:
-        canary.replace(context, app_pods.ready_pods(context)[-1])
-    templates.change(context.rest, app, edit)
+    templates.change(context.rest, app, partial(revisions.with_test_revision, tag=victim.tag, probes=probes))
     if victim.variant == ROLLBACK_VARIANT:
         _wait_for_first_pod(context)
         clock.sleep(ROLLBACK_DELAY_S)
@@ -296,13 +288,7 @@ def _revision_evidence(context: ExperimentContext, victim: Victim) -> Evidence:
 
 def restore_arguments(context: ExperimentContext, victim: Victim) -> dict[str, Any]:
     kind = context.applications[0].kind
-    arguments: dict[str, Any] = {"kind": kind, "deployment": victim.name, "tag": victim.tag}
-    return arguments | {"probes": _replaced_probes(context, victim), "min_ready_s": _min_ready_s(context)}
-
-
-def _min_ready_s(context: ExperimentContext) -> int | None:
-    is_deployment = context.applications[0].kind == application.DEPLOYMENT
-    return context.workload().spec.min_ready_seconds if is_deployment else None
+    return {"kind": kind, "deployment": victim.name, "tag": victim.tag, "probes": _replaced_probes(context, victim)}
 
 
 def _replaced_probes(context: ExperimentContext, victim: Victim) -> revisions.Probes:

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from evenkeel.base.result.dependency_outcomes import DependencyOutcome
 from evenkeel.base.result.matrix import Cell, Effect, Matrix, Row
 from evenkeel.base.result.measurement import at_least_as_measured, measured_cell, worst_measurement
+from evenkeel.base.result.model import timestamp
 from evenkeel.base.result.plan import (
     Invariant,
     Omission,
@@ -245,6 +246,16 @@ class Findings:
         self._keep(shown)
         for test in fault.tests:
             self.give_up(test, reason)
+
+    def add_without_fault(self, application: Application, occurrence: Occurrence, tests: Iterable[PlannedTest]) -> None:
+        """Conclude `tests` with a weakness that has shown before their faults, which therefore must not run."""
+        occurrence = with_acceptance(application, occurrence)
+        weakness = replace(self.weaknesses.complete(application, occurrence), fault="")
+        self.weaknesses.confirmed.append(weakness)
+        for test in tests:
+            self.unmeasured.pop(test, None)
+            revision = application.revision(test)
+            self.tested[test] = Tested(test=test, at=timestamp(), verdict=_verdict_of(weakness), revision=revision)
 
     def _conclude_known(self, application: Application) -> None:
         """Spare a test its repetition, if another fault has confirmed all that it has shown.

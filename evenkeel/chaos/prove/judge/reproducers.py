@@ -344,7 +344,7 @@ def _assertions(application: Application, occurrence: Occurrence) -> tuple[list[
         return [], [_RECOVERS, f"{_stays_up(FLAPPING_S)}  # on every replica"]
     if occurrence.lasts:
         return [], ([_RECOVERS] if occurrence.requests else [])  # the `with` statement itself waits for Ready pods
-    if kind is Kind.KILLED_AT_SHUTDOWN:
+    if kind in (Kind.KILLED_AT_SHUTDOWN, Kind.NEW_PODS_FAIL):  # the block itself tries a new pod
         return [], []
     if kind is Kind.WORK_LOST:
         return [], ["assert client.lost == 0"]

@@ -8,7 +8,7 @@ from math import inf
 
 from evenkeel.base.result.matrix import Effect, Scenario
 from evenkeel.base.result.plan import PlannedTest, Stage
-from evenkeel.chaos.faults.pods.canary import HEALTHY_S, MAX_HEALTHY_S
+from evenkeel.chaos.new_pods.canary import HEALTHY_S, MAX_HEALTHY_S
 from evenkeel.chaos.prove.plan.model import Application, FaultKind, PlannedFault, Service
 from evenkeel.chaos.prove.plan.scenarios import PROCEDURES, Hits, ScenarioStep
 from evenkeel.kube.snapshot.views.eviction import DEFAULT_TOLERATION_S

@@ -55,7 +55,7 @@ class Service:
     reads_secrets: bool = False
     has_data_volume: bool = False  # so that its files can outlast a container
     is_single_process: bool = False  # its container was seen to run only one process
-    is_untried: bool = False  # its first rollout will wait until one new pod has stayed healthy
+    is_untried: bool = False  # a new pod of it has yet to be tried, for which its rollout gets the time
     probes_s: frozenset[float] = frozenset()  # how long each readiness and liveness probe takes to fail
     start_s: float = 0.0  # how long a new pod takes to become Ready
     stop_s: float = 0.0  # how long a deleted pod takes to exit

@@ -185,6 +185,9 @@ class Replanner:
     def separate(self, tests: Iterable[PlannedTest]) -> None:
         self._alone.update(tests)
 
+    def forget_dry_runs(self) -> None:
+        self._dry_runs.clear()
+
     def credit(self, fault: PlannedFault, seconds: float) -> None:
         self._due.discard(fault.kind)
         self._deadline += seconds
@@ -198,7 +201,7 @@ class Replanner:
             measured_s, estimated_s = self._totals_s.get(fault.kind, (PRIOR_S, PRIOR_S))
             estimated_s += durations.with_duration(application, fault).seconds
             self._totals_s[fault.kind] = measured_s + seconds, estimated_s
-        self._dry_runs.clear()
+        self.forget_dry_runs()
         if fault.hits_nodes:
             self._nodes = NodeList()
         self._have_pods_moved |= fault.scenario is not None

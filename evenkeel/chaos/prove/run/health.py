@@ -10,9 +10,9 @@ from evenkeel.chaos.context.application import Application
 from evenkeel.chaos.context.experiment_context import ExperimentContext, desired_replicas
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.steps import consent
-from evenkeel.chaos.faults.pods import canary, crashes
+from evenkeel.chaos.new_pods import crashes, evidence
 from evenkeel.chaos.result import parse_timestamp
-from evenkeel.chaos.safety import overlap
+from evenkeel.chaos.safety import overlap, preflight
 from evenkeel.chaos.safety.blast_radius import Footprint
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
@@ -85,8 +85,8 @@ def restart(settings: Settings, app: Application, was_interrupted: Callable[[], 
     """Delete the pods of `app` gracefully and one at a time, and wait until they are gone and have been replaced.
 
     Raises:
-        ClusterError: The restart would need consent to an outage or could harm data, a request failed, or a replacement
-            crashed or did not become Ready.
+        ClusterError: The restart would need consent to an outage or could harm data, new pods may not work, a request
+            failed, or a replacement crashed or did not become Ready.
     """
     context = _context(settings, [app])
     pods = [pod for pod in context.app_pods() if not pod.metadata.deletion_timestamp]
@@ -98,17 +98,16 @@ def restart(settings: Settings, app: Application, was_interrupted: Callable[[], 
         raise ClusterError(f"{app} was not restarted: {radius.irreversible[0]}")
     if consent.refusals(radius, settings, profile, disposable=context.cluster.disposable):
         raise ClusterError(f"{app} was not restarted, since that takes its only Ready pod; pass --accept-outage")
-    original = {pod.metadata.uid for pod in pods}
-    for number, pod in enumerate(sorted(pods, key=lambda pod: (pod.ready, -pod.restarts))):  # the unhealthy first
-        if number and pod.ready and not canary.has_succeeded(context):
-            canary.require(context, original, RESTART_TIMEOUT_S)
+    for pod in sorted(pods, key=lambda pod: (pod.ready, -pod.restarts)):  # the unhealthy first
+        if obstacles := evidence.obstacles(context, settings, [pod]):
+            raise ClusterError(f"{app} was not restarted: {preflight.describe(obstacles)}")
         if was_interrupted():  # a signal does not reach this thread
             return
         before = {app_pod.metadata.uid for app_pod in context.app_pods()}
         overlap.delete_pod(context.rest, pod)
         for _ in attempts(RESTART_TIMEOUT_S, POLL_S):
             current = {app_pod.metadata.uid: app_pod for app_pod in context.app_pods()}
-            crashes.raise_if_crashed(context.rest, list(current.values()), original)
+            crashes.require_same_work(context.rest, list(current.values()), pods)
             if pod.metadata.uid not in current and any(current[uid].ready for uid in current.keys() - before):
                 break
         else:

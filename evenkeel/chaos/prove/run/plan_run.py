@@ -39,6 +39,7 @@ from evenkeel.chaos.experiment.steps import policy_match, preparation
 from evenkeel.chaos.history import history_file
 from evenkeel.chaos.history.history import History
 from evenkeel.chaos.history.sample import SamplesError
+from evenkeel.chaos.new_pods.obstacle import Obstacle
 from evenkeel.chaos.prove.judge import fault_history, reproducers
 from evenkeel.chaos.prove.judge.confirmation import Weaknesses
 from evenkeel.chaos.prove.judge.findings import Findings
@@ -56,7 +57,7 @@ from evenkeel.chaos.prove.plan.next_step import STOPPED, End, Watch, next_step, 
 from evenkeel.chaos.prove.plan.replanning import Replanner
 from evenkeel.chaos.prove.plan.scope import Scope, rights_advice, unrequested
 from evenkeel.chaos.prove.plan.urgency import current_results
-from evenkeel.chaos.prove.run import health, lookups, outcome, peak_load, recording
+from evenkeel.chaos.prove.run import health, lookups, new_pods, outcome, peak_load, recording
 from evenkeel.chaos.prove.run.background import Background, Job
 from evenkeel.chaos.prove.run.execution import Executor, UnmeasuredError
 from evenkeel.chaos.prove.run.late_damage import LAST_WATCH_S, LateDamage
@@ -114,7 +115,7 @@ class PlanRun:
         self._start_s: dict[str, float] = {}  # a pod that a fault has made unready seems to have started only then
         self._stop_s: dict[str, float] = {}  # no manifest shows that a program ignores SIGTERM
         self._single_process: set[str] = set()
-        self._is_disposable = settings.open_cluster().disposable
+        self._are_tried = settings.open_cluster().disposable  # the new pods of the services
         self._peaks: RecordedUsage | None = None
         self._latest: History | None = None
         self._degraded: dict[str, str] = {}
@@ -158,7 +159,7 @@ class PlanRun:
                 start_s=self._start_s.setdefault(name, service.start_s),
                 stop_s=self._stop_s.get(name, service.stop_s),
                 is_single_process=name in self._single_process,
-                is_untried=not self._is_disposable and name not in self._stop_s,
+                is_untried=not self._are_tried,
             )
             for name, service in application.services.items()
         }
@@ -253,6 +254,7 @@ class PlanRun:
 
     def _run_steps(self, was_interrupted: Callable[[], bool], on_start: FaultCallback) -> str:
         has_watched = False
+        self._try_planned_workloads()
         while not was_interrupted():
             with self._lock:
                 step = self._next_step(has_watched=has_watched)
@@ -275,6 +277,30 @@ class PlanRun:
                 case None:
                     self._background.wait()
         return ""
+
+    def _try_planned_workloads(self) -> None:
+        """Try a new pod of all services in the plan at the same time. Of the others, only known defects count."""
+        application = self.application
+        planned = new_pods.disturbed(application, self.plan.faults)
+        others = {test.service for test in self._pending()} - planned
+        has_defects = self._leave_out(new_pods.known_defects(self._traffic.context, self._apps(others)))
+        has_obstacles = self._try_new_pods(planned)
+        self._are_tried = True
+        if has_defects or has_obstacles:
+            self._plan_again(())
+
+    def _try_new_pods(self, names: Collection[str]) -> bool:
+        """Return whether the plan has lost tests, because the pods of some of these services must not be replaced."""
+        return self._leave_out(new_pods.obstacles(self._traffic.context, self.settings, self._apps(names)))
+
+    def _leave_out(self, obstacles: Sequence[Obstacle]) -> bool:
+        with self._lock:
+            pending = self._pending() if obstacles else ()
+            for obstacle in obstacles:
+                progress.record(shorten(f"no fault on {obstacle}", REASON_WIDTH, placeholder=" …"))
+                new_pods.record(self.findings, self.application, obstacle, pending)
+                self._replanner.forget_dry_runs()
+            return bool(obstacles) and len(self._pending()) < len(pending)
 
     def _next_step(self, *, has_watched: bool) -> PlannedFault | Watch | End | None:
         """Return None if a fault of some lane must end first."""
@@ -301,6 +327,8 @@ class PlanRun:
             repairer = self._repairer.of(traffic, job.causes)
             try:
                 if self._suspect_late_damage(repairer) or self._skip_without_lookups(job.fault, traffic):
+                    return
+                if self._try_new_pods(new_pods.disturbed(self.application, [job.fault])):  # after a change meanwhile
                     return
                 self._run_fault(job, repairer, number)
             except UnmeasuredError as error:

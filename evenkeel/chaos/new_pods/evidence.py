@@ -1,0 +1,246 @@
+"""The rule that a healthy pod is given up only on evidence that its replacement will do the same work.
+
+Admission and the objects that a pod needs are checked each time. A workload is tried once per run, and again only if
+its configuration changes: with a canary if it can have one, and otherwise with pods that only pull its images.
+"""
+
+from __future__ import annotations
+
+import threading
+from collections import defaultdict
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
+from http import HTTPStatus
+from itertools import batched
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from evenkeel.base import progress
+from evenkeel.base.profile import Profile
+from evenkeel.base.timing import clock
+from evenkeel.base.timing.waiting import attempts, run_concurrently
+from evenkeel.chaos.clients.traffic import locustfile
+from evenkeel.chaos.context import application
+from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.new_pods import canary, configuration, crashes, images, responses, trial_pod
+from evenkeel.chaos.new_pods.configuration import Source
+from evenkeel.chaos.new_pods.obstacle import Cause, Obstacle
+from evenkeel.chaos.new_pods.replacement import Replacement, rejection
+from evenkeel.chaos.result import parse_timestamp
+from evenkeel.chaos.safety import safety_session
+from evenkeel.chaos.safety.blast_radius import read_pods
+from evenkeel.chaos.safety.irreversible import workload_name
+from evenkeel.chaos.safety.preflight import APP_NAMESPACE, allow
+from evenkeel.kube.clusters.cluster import ClusterError
+from evenkeel.kube.objects.pod import Pod
+from evenkeel.kube.rest import RestError
+
+_RIGHTS = (
+    ("create delete get list", "", ("pods",)),
+    ("get", "", ("pods/log", "configmaps", "secrets", "persistentvolumeclaims")),
+    ("list", "", ("limitranges", "resourcequotas", "services")),
+    ("get", "apps", ("deployments", "replicasets", "statefulsets", "daemonsets")),
+)
+PERMISSIONS = tuple(
+    right for verbs, group, kinds in _RIGHTS for kind in kinds for right in allow(verbs, kind, group, APP_NAMESPACE)
+)
+"""What the rule needs in the namespace of each pod that is given up."""
+MAX_AT_ONCE = 10
+STARTED = clock.unix_time()  # an older pod shows nothing about the pods that would start now
+_MAY_BE_CROWDING = (Cause.CRASHES, Cause.NOT_READY, Cause.FAILS_REQUESTS, Cause.UNCHECKED)
+
+
+class _Trial(NamedTuple):
+    sources: Sequence[Source]  # as they were then
+    obstacle: Obstacle | None
+    has_had_canary: bool
+
+
+_trials: dict[tuple[str, ...], _Trial] = {}  # by cluster and workload
+_locks: dict[tuple[str, ...], threading.Lock] = defaultdict(threading.Lock)
+
+
+def known_obstacles(context: ExperimentContext, pods: Iterable[Pod]) -> list[Obstacle]:
+    """Return what speaks against giving up `pods` as far as that is known without a change. Raises `RestError`."""
+    return list(filter(None, (_check(context, old, None) for old in _by_workload(context, pods))))
+
+
+def arisen_obstacles(context: ExperimentContext, pods: Iterable[Pod]) -> list[Obstacle]:
+    """Return what speaks against replacing pods that were new themselves, for a rollback, which starts no trial."""
+    found = []
+    for old in _by_workload(context, pods):
+        with suppress(RestError):  # a rollback is not given up for what can't be checked
+            replacement = Replacement.read(context.rest, old)
+            sources = [source for source in configuration.read(context.rest, replacement.pod) if source.is_readable]
+            changed = _missing(replacement, sources) or _changed(replacement, sources, "see that new pods work")
+            found.append(changed or rejection(context.rest, replacement))
+    return list(filter(None, found))
+
+
+def obstacles(context: ExperimentContext, settings: Settings, pods: Iterable[Pod]) -> list[Obstacle]:
+    """Try the workloads of `pods` at the same time, and return what speaks against giving these up.
+
+    Requests are sent only to the context's applications. The run must hold its Lease. Raises what any change raises.
+    """
+    workloads, profile, ended = _by_workload(context, pods), settings.load_profile(), threading.Event()
+
+    def checkpoint() -> None:
+        if ended.is_set():  # a signal reaches only the caller's thread
+            raise ClusterError("the run has ended")
+        context.checkpoint()
+
+    def check(index: int, *, is_alone: bool) -> Obstacle | None:
+        old = workloads[index]
+        own = [app for app in context.applications if application.owns(context.rest, app)(old[0])]
+        about = replace(context, applications=own[:1], checkpoint=checkpoint)
+
+        def attempt(replacement: Replacement, sources: Sequence[Source]) -> _Trial:
+            trial = _try(about, settings, profile, replacement, sources)
+            # Pods that start together may starve each other, or use up the quota.
+            if not is_alone and _may_be_crowding(trial, old):
+                crowded.append(index)
+            return trial
+
+        return _check(about, old, attempt)
+
+    found: dict[int, Obstacle | None] = {}
+    crowded: list[int] = []
+    try:
+        for batch in batched(range(len(workloads)), MAX_AT_ONCE, strict=False):
+            found |= run_concurrently(lambda index: check(index, is_alone=len(workloads) == 1), batch)
+        for index in crowded:
+            del _trials[_key(context, workloads[index])]
+            found[index] = check(index, is_alone=True)
+    finally:
+        ended.set()
+    return list(filter(None, found.values()))
+
+
+def _may_be_crowding(trial: _Trial, old: Sequence[Pod]) -> bool:
+    is_unclear = trial.obstacle is not None and trial.obstacle.cause in _MAY_BE_CROWDING
+    return is_unclear and not configuration.changes(trial.sources, old)
+
+
+def _by_workload(context: ExperimentContext, pods: Iterable[Pod]) -> list[list[Pod]]:
+    """Return the Ready pods of each workload that has a healthy one among `pods`, with such a pod first."""
+    if context.cluster.disposable:
+        return []
+
+    def is_healthy(pod: Pod) -> bool:
+        return pod.ready and bool(workload_name(pod)) and not context.is_lost_to_others(pod)
+
+    first = {workload_name(pod): pod for pod in reversed(list(pods)) if is_healthy(pod)}
+    workloads = {name: [pod] for name, pod in sorted(first.items())}
+    for namespace in {pod.namespace for pod in first.values()}:
+        for pod in filter(is_healthy, read_pods(context.rest, namespace)):
+            if (old := workloads.get(workload_name(pod))) and pod.metadata.uid != old[0].metadata.uid:
+                old.append(pod)
+    return list(workloads.values())
+
+
+def _key(context: ExperimentContext, old: Sequence[Pod]) -> tuple[str, ...]:
+    return *safety_session.cluster_key(context.cluster), workload_name(old[0])
+
+
+def _check(
+    context: ExperimentContext, old: Sequence[Pod], attempt: Callable[[Replacement, Sequence[Source]], _Trial] | None
+) -> Obstacle | None:
+    """Without `attempt`, no pod is started."""
+    key = _key(context, old)
+    with _locks[key]:
+        trial = _trials.get(key)
+        if trial and context.other_faults:  # what such a fault keeps from a new pod comes back with its rollback
+            return trial.obstacle
+        are_new = all(map(_is_of_this_run, old))
+        try:
+            replacement = Replacement.read(context.rest, old)
+            sources = configuration.read(context.rest, replacement.pod)
+            if certain := _missing(replacement, sources) or rejection(context.rest, replacement):
+                return certain
+            if not trial or trial.sources != sources:
+                if are_new and not configuration.changes(sources, old):
+                    trial = None
+                elif attempt:
+                    trial = _trials[key] = attempt(replacement, sources)
+                else:
+                    has_canary = not context.other_faults and canary.is_possible(context.rest, replacement)
+                    return None if has_canary else _changed(replacement, sources, _RESTART)
+            if trial and (trial.has_had_canary or trial.obstacle) and not (are_new and trial.obstacle):
+                return trial.obstacle
+            return _await_new(context, replacement) if attempt else None
+        except RestError as error:
+            if error.status != HTTPStatus.FORBIDDEN:
+                return Obstacle(key[-1], f"new pods could not be tried: {error}", "try again", Cause.UNCHECKED)
+            remedy = f"grant what `evenkeel cluster role -n {old[0].namespace}` prints"
+            return None if are_new else Obstacle(key[-1], f"new pods can't be tried: {error}", remedy, Cause.UNCHECKED)
+
+
+def _is_of_this_run(pod: Pod) -> bool:
+    created = pod.metadata.creation_timestamp
+    return created is None or parse_timestamp(created) >= STARTED
+
+
+def _missing(replacement: Replacement, sources: Sequence[Source]) -> Obstacle | None:
+    missing = " and ".join(f"{source.name} {source.missing}" for source in sources if source.missing)
+    return replacement.obstacle(Cause.MISSING_OBJECT, f"no new pod can start: {missing}") if missing else None
+
+
+_RESTART = "restart its pods yourself, so that they run what new ones would"
+_PROBE = f"give its Service a request under `probes` in the policy, or {_RESTART}"
+
+
+def _changed(replacement: Replacement, sources: Sequence[Source], remedy: str) -> Obstacle | None:
+    if changes := configuration.changes(sources, replacement.old):
+        observed = f"nothing shows that a new pod would do the same work{configuration.as_cause(changes)}"
+        return replacement.obstacle(Cause.CHANGED_CONFIGURATION, observed, remedy)
+    if unread := [source.name for source in sources if not source.is_readable]:
+        observed = f"{' and '.join(unread)} may have changed since the running pods started"
+        return replacement.obstacle(Cause.UNCHECKED, observed, "grant `get` on what its pods use")
+    return None
+
+
+def _try(
+    context: ExperimentContext,
+    settings: Settings,
+    profile: Profile,
+    replacement: Replacement,
+    sources: Sequence[Source],
+) -> _Trial:
+    progress.report(f"trying a new pod of {workload_name(replacement.old[0])}")
+    outcome = None
+    # The fault of another block may keep a canary from working, or be escaped by it.
+    if not context.other_faults and canary.is_possible(context.rest, replacement):
+        outcome = canary.run(context, replacement, responses.requests(context, profile))
+    if outcome is None:
+        obstacle = _changed(replacement, sources, _RESTART) or images.obstacle(context, replacement)
+        return _Trial(sources, obstacle, has_had_canary=False)
+    if outcome.cause:
+        cause = configuration.as_cause([*configuration.changes(sources, replacement.old), *outcome.other_images])
+        obstacle = replacement.obstacle(outcome.cause, outcome.observed + cause)
+    elif outcome.other_images:
+        obstacle = images.unreleased(replacement, outcome.other_images)
+    elif profile.journeys or settings.app_url or locustfile.configured(settings, profile):
+        obstacle = _changed(replacement, sources, _RESTART)  # those requests can't be sent to one pod
+    else:
+        obstacle = None if outcome.has_served else _changed(replacement, sources, _PROBE)
+    return _Trial(sources, obstacle, has_had_canary=True)
+
+
+def _await_new(context: ExperimentContext, replacement: Replacement) -> Obstacle | None:
+    """Where no canary has shown it, see a pod that has started during this run stay healthy, if there is one."""
+    new = [pod for pod in replacement.old if _is_of_this_run(pod)]
+    if not new or any(map(canary.has_stayed_healthy, new)):
+        return None
+    first = min(new, key=lambda pod: pod.metadata.creation_timestamp or "")
+    progress.report(f"waiting until Pod {first.namespace}/{first.name} has stayed healthy")
+    for _ in attempts(2 * canary.MAX_HEALTHY_S, trial_pod.POLL_S):
+        context.checkpoint()
+        if (pod := context.pod(first.namespace, first.name)) is None or canary.has_stayed_healthy(pod):
+            return None
+        if pod.restarts > first.restarts:  # an earlier fault may have restarted it
+            changes = configuration.changes(configuration.read(context.rest, pod), replacement.old)
+            observed = f"the new Pod {pod.name} {crashes.crash(context.rest, pod)}{configuration.as_cause(changes)}"
+            return replacement.obstacle(Cause.CRASHES, observed)
+    return replacement.obstacle(Cause.NOT_READY, f"the new Pod {first.name} did not stay Ready")
