@@ -1,4 +1,5 @@
 # What `evenkeel prove -n reference` and `chaos.fault` need for F-01, F-03, F-26, F-27, F-43, F-48, F-60, F-62.
+# Wherever a fault may end pods, the role may create pods and read what they use, Secrets included, to try new ones first.
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -10,7 +11,7 @@ metadata: {name: evenkeel-disruptor, namespace: reference}
 rules:
   - apiGroups: [""]
     resources: [configmaps]
-    verbs: [create, deletecollection, list]
+    verbs: [create, deletecollection, get, list]
   - apiGroups: [""]
     resources: [endpoints]
     resourceNames: [postgresql]
@@ -18,6 +19,12 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list]
+  - apiGroups: [""]
+    resources: [limitranges]
+    verbs: [list]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [get]
   - apiGroups: [""]
     resources: [pods]
     verbs: [create, delete, deletecollection, get, list, patch, watch]
@@ -28,8 +35,11 @@ rules:
     resources: [pods/proxy]
     verbs: [get]
   - apiGroups: [""]
+    resources: [resourcequotas]
+    verbs: [list]
+  - apiGroups: [""]
     resources: [secrets]
-    verbs: [create, deletecollection]
+    verbs: [create, deletecollection, get]
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [evenkeel-rollback]

@@ -101,16 +101,18 @@ def test_servers_are_killed_and_jobs_with_their_labels_are_not(staging: Staging)
     assert staging.kubectl("get", "jobs", "-ojsonpath={.items[*].status.active}{.items[*].status.failed}") == "1 1"
 
 
-@pytest.mark.parametrize(("crash_after_s", "kind"), [(5, "Deployment"), (0, "Deployment"), (5, "StatefulSet")])
-def test_new_pods_that_crash_cost_one_healthy_pod(staging: Staging, crash_after_s: int, kind: str) -> None:
+@pytest.mark.parametrize(
+    ("crash_after_s", "kind", "code"), [(5, "Deployment", 1), (0, "Deployment", 1), (5, "StatefulSet", 5)]
+)
+def test_new_pods_that_crash_cost_no_healthy_pod(staging: Staging, crash_after_s: int, kind: str, code: int) -> None:
     web = fragile(kind=kind, replicas=4, LAZY=crash_after_s)
     pod_spec(web)["containers"][0]["envFrom"] = [{"configMapRef": {"name": "settings"}}]
     staging.deploy(manifest("v1", "ConfigMap", "settings", data={"POOL_SIZE": "10"}), *web)
     staging.apply(manifest("v1", "ConfigMap", "settings", data={"POOL_SIZE": "ten"}))
     before, spec = staging.pod_uids("web"), staging.kubectl("get", f"{kind}/web", "-ojsonpath={.spec}")
     done = prove(staging, "rollout,pod", "--accept-outage")
-    assert (done.code, len(before - staging.pod_uids("web"))) == (1, 1), done.output
-    assert "exited with code 1" in done.output
+    assert (done.code, len(before - staging.pod_uids("web"))) == (code, 0), done.output
+    assert ("exited with code 1" in done.output) == (kind == "Deployment")
     assert "ConfigMap settings was changed" in done.output
     assert staging.kubectl("get", f"{kind}/web", "-ojsonpath={.spec}") == spec
 

@@ -118,9 +118,10 @@ def stop_check(stop: Stop) -> Check:
 def _not_run(record: ExperimentRecord) -> Decision | None:
     if record.not_applicable:
         return Decision(NOT_APPLICABLE, record.not_applicable)
+    if any(check.name == NEW_PODS_CHECK for check in record.checks):
+        return Decision(FAIL, "; ".join(record.problems))
     if record.refusals:
-        has_defect = any(check.name == NEW_PODS_CHECK for check in record.checks)
-        return Decision(FAIL if has_defect else UNKNOWN, "; ".join(record.refusals))
+        return Decision(UNKNOWN, "; ".join(record.refusals))
     if not record.injected:
         return Decision(UNKNOWN, "; ".join(record.problems) or "nothing was injected")
     return None

@@ -90,19 +90,21 @@ def _cluster_permissions(
         of_fault = fault_permissions(fault.requirements.permissions, applications)
         needed.update(of_fault, portable.permissions(of_fault))
         needed.update(NODE_POD_PERMISSIONS if fault.requirements.capabilities else ())
-        places = {*(app.namespace for app in applications), *_ends_pods_in(fault, of_fault)}
-        needed.update(right.within(namespace) for right in evidence.PERMISSIONS for namespace in places)
+        needed.update(for_new_pods(fault, applications))
         if reaches_other_namespaces(fault):
             needed.update(blast_radius.PERMISSIONS, staged_updates.PERMISSIONS)
     return needed.difference(CONTROL_PLANE_PERMISSIONS if managed else ())
 
 
-def _ends_pods_in(fault: Fault, permissions: Sequence[Permission]) -> set[str]:
-    """Return the namespaces in which a fault may end others' pods. The empty name stands for all."""
+def for_new_pods(fault: Fault, applications: Sequence[Application]) -> set[Permission]:
+    """Return the permissions to try new pods in each namespace in which the fault may end pods."""
     ending = (("delete", "pods"), ("create", "pods/eviction"))
-    namespaces = {right.namespace for right in permissions if (right.verb, right.resource) in ending}
-    hits_machines = fault.requirements.capabilities and not fault.hits_only_pods
-    return (namespaces - {run_namespace.NAMESPACE}) | ({""} if hits_machines else set())
+    declared = fault_permissions(fault.requirements.permissions, applications)
+    namespaces = {right.namespace for right in declared if (right.verb, right.resource) in ending}
+    namespaces = (namespaces - {run_namespace.NAMESPACE}) | {app.namespace for app in applications}
+    if fault.requirements.capabilities and not fault.hits_only_pods:
+        namespaces.add("")
+    return {right.within(namespace) for right in evidence.PERMISSIONS for namespace in namespaces}
 
 
 def namespace_manifests(

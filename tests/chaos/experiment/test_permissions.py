@@ -70,12 +70,20 @@ def test_only_the_separate_node_role_grants_the_node_pods() -> None:
 def test_a_role_for_one_fault_grants_what_it_declares_and_nothing_else(fault: Fault) -> None:
     allowed = granted(documents(fault))
     declared = [*permissions.common(SHOP), *(p.within("shop") for p in fault.requirements.permissions)]
-    declared += probe_pod.SECRET_PERMISSIONS
+    declared += [*probe_pod.SECRET_PERMISSIONS, *role.for_new_pods(fault, SHOP)]
     declared += portable.permissions(p.within("shop") for p in fault.requirements.permissions)
     if role.reaches_other_namespaces(fault):
         declared += [*blast_radius.PERMISSIONS, *staged_updates.PERMISSIONS]
     assert [p for p in declared if not any(covers(a, p) for a in allowed)] == []
     assert [a for a in allowed if a not in declared] == []
+
+
+@pytest.mark.parametrize(
+    ("fault", "namespaces"), [("pod-kill", {"shop"}), ("coredns-kill", {"shop", "kube-system"}), ("node-drain", {""})]
+)
+def test_a_role_may_create_pods_only_where_its_fault_may_end_some(fault: str, namespaces: set[str]) -> None:
+    creating = (p for p in granted(documents(catalogue.fault(fault))) if (p.verb, p.resource) == ("create", "pods"))
+    assert {p.namespace for p in creating} - {"evenkeel"} == namespaces
 
 
 @pytest.mark.parametrize("scope", [["--fault=all"], ["--fault=api", "-n", "shop"], ["--fault=all", "-n", "shop"]])
@@ -118,6 +126,7 @@ def test_fault_uses_exactly_the_permissions_that_it_declares(api: FakeApi, setti
     used = {needed for request in api.requests if (needed := required_permission(*request)) is not None}
     common = [Permission("create", "namespaces"), Permission("delete", "namespaces", name="evenkeel")]
     common += permissions.common(settings.applications, has_probe_pods=False)
+    common += role.for_new_pods(catalogue.fault(id_), settings.applications)
     common.append(Permission("list", "leases", "coordination.k8s.io"))  # optional: finds runs in single namespaces
     common.append(Permission("list", "endpointslices", "discovery.k8s.io"))  # optional: Services of other namespaces
     common.append(Permission("list", "services", "", "reference"))  # optional: notices what others change in them

@@ -37,6 +37,7 @@ from tests.chaos.fake_api import node
 pytestmark = pytest.mark.integration
 
 Deploy = Callable[..., Settings]
+DIGEST = "sha256:1"  # of the image that a new pod gets
 
 
 def administrator(server: ApiServer, app: str = "default/any") -> ExperimentContext:
@@ -44,18 +45,24 @@ def administrator(server: ApiServer, app: str = "default/any") -> ExperimentCont
     return ExperimentContext(cluster, Rest.for_cluster(cluster), parse(app))
 
 
-def ready_status() -> dict[str, Any]:
+def container_status(name: str) -> dict[str, Any]:
+    return {"name": name, "image": "app", "imageID": DIGEST, "ready": True, "restartCount": 0}
+
+
+def ready_status(pod: Pod) -> dict[str, Any]:
     now = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
-    ready = {"type": "Ready", "status": "True", "lastTransitionTime": now}
-    return {"status": {"phase": "Running", "conditions": [ready]}}
+    met = ["ContainersReady", *([] if pod.spec.readiness_gates else ["Ready"])]
+    conditions = [{"type": name, "status": "True", "lastTransitionTime": now} for name in met]
+    containers = [container_status(container.name) for container in pod.spec.containers]
+    return {"status": {"phase": "Running", "conditions": conditions, "containerStatuses": containers}}
 
 
 def mark_pods_ready(rest: Rest, ended: threading.Event) -> None:
     while not ended.wait(0.3):
         with suppress(RestError):
             for pod in rest.items("/api/v1/pods", Pod):
-                if not pod.ready and pod.spec.containers[0].readiness_probe is None:
-                    rest.merge(resource_path("pods", pod.namespace, pod.name, "status"), ready_status())
+                if pod.status.phase == "Pending" and pod.spec.containers[0].readiness_probe is None:
+                    rest.merge(resource_path("pods", pod.namespace, pod.name, "status"), ready_status(pod))
 
 
 @pytest.fixture(scope="module")
@@ -89,10 +96,17 @@ def deploy(
         kubeconfig=str(tmp_path / "kubeconfig"), profile="lab", context_named_by_user=True, allow_disruption=True
     )
 
-    def create(kind: str, liveness: dict[str, Any] | None = None, **spec: Any) -> Settings:
+    def create(
+        kind: str, liveness: dict[str, Any] | None = None, config: dict[str, str] | None = None, **spec: Any
+    ) -> Settings:
         name = f"app-{secrets.token_hex(4)}"
         app = f"{kind}/default/{name}"
-        container = {"name": "app", "image": "app", "envFrom": [{"configMapRef": {"name": name, "optional": True}}]}
+        if config:
+            server.apply(
+                json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": config})
+            )
+        source = {"configMapRef": {"name": name, "optional": not config}}
+        container = {"name": "app", "image": "app", "envFrom": [source]}
         pod = {"containers": [container | {"livenessProbe": liveness}], "tolerations": [{"operator": "Exists"}]}
         spec["template"] = {"metadata": {"labels": {"app": name}}, "spec": pod}
         spec |= {"replicas": 3, "selector": {"matchLabels": {"app": name}}}
