@@ -16,6 +16,7 @@ from gevent.pool import Group, Pool
 from locust import FastHttpUser, events
 from locust.runners import MasterRunner
 
+from evenkeel.base.inputs.json_errors import reports_error
 from loadtests.option import option
 from loadtests.run_locustfile import limit_retries
 
@@ -56,6 +57,15 @@ class PacedUser(FastHttpUser):
         """Return the seconds until the next task is due. Tasks that are overdue start at once."""
         self._next_due += self._interval_s
         return max(0.0, self._next_due - time.monotonic())
+
+    def request(self, method: str, path: str, name: str, **options: Any) -> int:
+        """Send a request, and return its status, or 0 if it has failed. A JSON response with an error is a failure."""
+        with self.client.request(method, path, name, catch_response=True, **options) as response:
+            if error := response.request_meta["exception"]:
+                response.failure(error)
+            elif reports_error(response.content or b""):
+                response.failure("JSON response with an error")
+        return 0 if response.request_meta["exception"] else int(response.status_code)
 
     def _start_task(self, task: Callable[[PacedUser], None]) -> None:
         if (early_s := self._next_due - time.monotonic()) > 0:  # Locust does not wait before the first task

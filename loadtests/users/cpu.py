@@ -22,4 +22,4 @@ class CpuUser(PacedUser):
 
     @task
     def work(self) -> None:
-        self.client.get(self.options.cpu_path.replace("{work}", str(self.options.work)), name="work")
+        self.request("GET", self.options.cpu_path.replace("{work}", str(self.options.work)), "work")

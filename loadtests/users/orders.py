@@ -39,8 +39,8 @@ class OrdersUser(PacedUser):
                 time.sleep(min(BACKOFF_S * 2 ** (tries - 1), MAX_BACKOFF_S))
             tries += 1
             headers = {"Idempotency-Key": key}
-            response = self.client.post(options.orders_path, name="try", headers=headers, json={"key": key})
-            acknowledged = bool(response.status_code and 200 <= response.status_code < 300)
+            status = self.request("POST", options.orders_path, "try", headers=headers, json={"key": key})
+            acknowledged = 200 <= status < 300
         if options.ledger:
             seconds = round(time.monotonic() - began, 3)
             line = {"key": key, "acknowledged": acknowledged, "tries": tries, "seconds": seconds}

@@ -13,11 +13,11 @@ option("--path", "/hostname", "paths to request, separated by spaces")
 
 
 class PlainUser(PacedUser):
-    """A user that sends GET requests. Anything but a timely 2xx or 3xx response is a failure."""
+    """A user that sends GET requests. Anything but a timely 2xx or 3xx response without a JSON error is a failure."""
 
     def on_start(self) -> None:
         self.paths = cycle(self.options.path.split())
 
     @task
     def read(self) -> None:
-        self.client.get(next(self.paths), name="read")
+        self.request("GET", next(self.paths), "read")

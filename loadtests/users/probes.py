@@ -11,6 +11,7 @@ from typing import Any
 from geventhttpclient.client import HTTPClientPool
 from locust import task
 
+from evenkeel.base.inputs.json_errors import reports_error
 from loadtests.option import option
 from loadtests.pace import PacedUser
 
@@ -59,3 +60,5 @@ class ProbesUser(PacedUser):
                 response.failure(error)
             elif not lowest <= response.status_code <= highest or request["text"].encode() not in response.content:
                 response.failure("not the expected response")
+            elif not request["text"] and reports_error(response.content):
+                response.failure("JSON response with an error")

@@ -26,7 +26,7 @@ class SessionUser(PacedUser):
 
     @task(4)
     def read(self) -> None:
-        self.client.get(self.options.read_path, name="read")
+        self.request("GET", self.options.read_path, "read")
 
     @task
     def write(self) -> None:
@@ -36,8 +36,7 @@ class SessionUser(PacedUser):
             if attempt:
                 time.sleep(BACKOFF_S * 2**attempt)
             headers = {"Idempotency-Key": order["key"]}
-            response = self.client.post(self.options.write_path, name="write", headers=headers, json=order)
-            if response.status_code and response.status_code < 400:
+            if self.request("POST", self.options.write_path, "write", headers=headers, json=order):
                 return
         self.environment.events.request.fire(
             request_type="OPERATION",

@@ -42,6 +42,7 @@ class ProbeOutcome(IntEnum):
     CONTENT = 11
     TOO_LARGE = 12  # the response is larger than the prober reads
     NOT_SERVING = 13
+    JSON_ERROR = 14  # the status is accepted, no text is expected, and the body reports an error
     THROTTLED = 249  # status 429, or not sent in the pause after it
     UNAUTHORIZED = 250  # the API server rejected the cluster credentials, as it does once they have expired
     NO_PROXY = 251  # the proxy before the API server could not be used
@@ -79,6 +80,7 @@ ERRORS = {
     ProbeOutcome.CONTENT: "response without the expected text",
     ProbeOutcome.TOO_LARGE: "response too large",
     ProbeOutcome.NOT_SERVING: "gRPC health check did not return SERVING",
+    ProbeOutcome.JSON_ERROR: "JSON response with an error",
     ProbeOutcome.THROTTLED: "rate-limited (status 429)",
     ProbeOutcome.UNAUTHORIZED: "the cluster credentials were expired or rejected (401)",
     ProbeOutcome.NO_PROXY: "the proxy could not be used",
@@ -88,6 +90,7 @@ ERRORS = {
     ProbeOutcome.ABANDONED: "the prober was stopped before the responses arrived",
 }
 RATE_ADVICE = "lower the `rate` of the probe, or exempt it from the rate limit"
+JSON_ERROR_ADVICE = "send credentials or correct the request; if the error is expected, set `expect_text`"
 
 
 class Sample(Call, frozen=True, array_like=True, kw_only=True):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -12,7 +13,6 @@ import yaml
 from evenkeel.lab.artifacts.extras import locust
 
 DEPLOY = Path(__file__).parents[3] / "deploy" / "locust"
-LOADTEST_FILES = ("option.py", "pace.py", "rate.py", "run_locustfile.py", "users/plain.py", "shapes/step.py")
 
 
 def objects(name: str) -> list[dict[str, Any]]:
@@ -40,12 +40,9 @@ def test_jobs_and_operator_use_the_same_locust_arguments() -> None:
 
 
 def test_locustfile_loads_from_the_flat_configmap_layout(tmp_path: Path) -> None:
-    for name in LOADTEST_FILES:
-        source = DEPLOY.parents[1] / "loadtests" / name
+    for name in re.findall(r"--from-file=(\S+)", (DEPLOY / "configmap.sh").read_text()):
+        source = DEPLOY.parents[1] / name
         (tmp_path / source.name).write_bytes(source.read_bytes())
-    (tmp_path / "locustfile.py").write_bytes((DEPLOY / "locustfile.py").read_bytes())
-    script = (DEPLOY / "configmap.sh").read_text()
-    assert all(f"loadtests/{name}" in script for name in LOADTEST_FILES)
     argv = [sys.executable, "-m", "locust", "-f", str(tmp_path / "locustfile.py"), "--list"]
     result = subprocess.run(argv, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert "PlainUser" in result.stdout + result.stderr

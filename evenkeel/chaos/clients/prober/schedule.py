@@ -12,6 +12,7 @@ import time
 from collections.abc import Callable
 from http import HTTPStatus
 
+from evenkeel.base.inputs.json_errors import reports_error
 from evenkeel.chaos.clients.backoff import Backoff
 from evenkeel.chaos.clients.prober import api, grpc, http, transport
 from evenkeel.chaos.history.probe import Probe
@@ -140,4 +141,7 @@ class ProbeScheduler:
             return ProbeOutcome.NOT_SERVING
         if time.monotonic() - started > self._request.timeout_s:
             return ProbeOutcome.UNSEEN  # the timeout did not fire in time, so this process must have been stalled
-        return ProbeOutcome.OK if self._expected in response.body else ProbeOutcome.CONTENT
+        if self._expected:
+            return ProbeOutcome.OK if self._expected in response.body else ProbeOutcome.CONTENT
+        is_error = self._address.protocol == "http" and reports_error(response.body)
+        return ProbeOutcome.JSON_ERROR if is_error else ProbeOutcome.OK

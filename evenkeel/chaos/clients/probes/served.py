@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from evenkeel.base.result.services import Evidence, ServiceResult
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.probe import Probe
-from evenkeel.chaos.history.sample import RATE_ADVICE, Content, ProbeOutcome, Sample
+from evenkeel.chaos.history.sample import JSON_ERROR_ADVICE, RATE_ADVICE, Content, ProbeOutcome, Sample
 
 ROUTES = ("service", "headless")
 """The values of `inside` in the policy with which probe pods reach any Service."""
@@ -71,6 +71,12 @@ class Sent(NamedTuple):
         return any(isinstance(call, Sample) and call.outcome is ProbeOutcome.THROTTLED for call in self.calls)
 
     @property
+    def gets_json_errors(self) -> bool:
+        """Whether no call has succeeded, and a response has reported an error in JSON."""
+        outcomes = (call.outcome for call in self.calls if isinstance(call, Sample))
+        return ProbeOutcome.JSON_ERROR in outcomes and not self.has_succeeded
+
+    @property
     def _successes(self) -> Iterator[Sample]:
         return (call for call in self.calls if isinstance(call, Sample) and call.ok)
 
@@ -121,6 +127,8 @@ def _doubt(request: Sent) -> str:
         is_option = request.probe.outside and not request.probe.from_profile
         remedy = "pass --app-expect" if is_option else "give it `expect_text`"
         return f", which could be a login page ({remedy})"
+    if request.gets_json_errors:
+        return f" ({JSON_ERROR_ADVICE})"
     if request.is_cached:
         return ", from a cache (choose a request that is not cached)"
     return f" ({RATE_ADVICE})" if request.is_throttled and not request.has_succeeded else ""
@@ -138,13 +146,14 @@ def _response(calls: Sequence[Call]) -> str:
 def _suggested_policy(request: Sent) -> dict[str, Any]:
     probe = dict(request.probe.example)
     statuses = {_status(call) for call in request.calls} - {0}
+    may_need_login = statuses & _ASKS_FOR_LOGIN or (request.gets_json_errors and request.probe.from_profile)
     if request.probe.protocol == "http" and not statuses:  # no other request from a probe pod would get through
         probe = {"url": f"https://YOUR-INGRESS{EXAMPLE_PATH}"}
     elif statuses & _WRONG_HOST:
         probe["headers"] = {**probe.get("headers", {}), "Host": "YOUR-HOST"}
     elif request.may_be_login:
         probe["expect_text"] = EXAMPLE_TEXT
-    elif statuses & _ASKS_FOR_LOGIN and "service_proxy" not in probe:  # the API server forwards no credentials
+    elif may_need_login and "service_proxy" not in probe:  # the API server forwards no credentials
         probe["bearer_token"] = {"env": "YOUR_TOKEN"}
     elif statuses and "path" in probe:
         probe["path"] = EXAMPLE_PATH

@@ -18,6 +18,7 @@ from evenkeel.chaos.clients.probes import network_policy
 from evenkeel.chaos.clients.probes.probe_pod import ProbePod
 from evenkeel.chaos.history.sample import (
     ERRORS,
+    JSON_ERROR_ADVICE,
     RATE_ADVICE,
     ProbeOutcome,
     ProbeRecording,
@@ -108,6 +109,8 @@ def _describe_failures(samples: Sequence[Sample]) -> str:
     if refused := throttled(samples):
         return f"{len(refused)} of {len(samples)} {ERRORS[ProbeOutcome.THROTTLED]}: {RATE_ADVICE}"
     if failed := Counter(sample.error for sample in conclusive(samples) if sample.error):
-        return f"{failed.total()} of {len(samples)} failed, most of them: {failed.most_common(1)[0][0]}"
+        [(error, _)] = failed.most_common(1)
+        advice = f": {JSON_ERROR_ADVICE}" if error == ERRORS[ProbeOutcome.JSON_ERROR] else ""
+        return f"{failed.total()} of {len(samples)} failed, most of them: {error}{advice}"
     unevaluable = Counter(sample.error for sample in samples if not sample.outcome.conclusive)
     return f"{unevaluable.total()} of {len(samples)}: {unevaluable.most_common(1)[0][0]}" if unevaluable else ""

@@ -31,7 +31,8 @@ FLAPPING_S = 15.0
 FLAPPING_CALLS = 60
 MOST = 0.8
 NOTICEABLE_S = 0.25  # a faster call shows no strain
-REJECTIONS = (ProbeOutcome.STATUS, ProbeOutcome.CONTENT)  # a pod has responded, but not as it should
+# A pod has responded, but not as it should.
+REJECTIONS = (ProbeOutcome.STATUS, ProbeOutcome.CONTENT, ProbeOutcome.JSON_ERROR)
 
 
 @dataclass(frozen=True)

@@ -20,6 +20,7 @@
  *              tcp: the connection must be accepted. If there is a request or an expected text, a response that
  *              contains the text must follow.
  *              http: the response must be complete, with an accepted status and with the expected text in its body.
+ *              Without an expected text, the body must not report an error in JSON.
  *              grpc: the request opens HTTP/2 with a health check on stream 1, which must return SERVING.
  * HOST         is an IP address, or a name that is resolved again for every connection. The cluster's domain is
  *              appended to a name that ends in .svc.
@@ -53,7 +54,8 @@
 #include <unistd.h>
 
 enum { OK = 0, REFUSED = 1, RESET = 2, TIMEOUT = 3, UNREACHABLE = 4, NAME = 5, STATUS = 7, PROTOCOL = 8, CLOSED = 9,
-       CONTENT = 11, TOO_LARGE = 12, NOT_SERVING = 13, THROTTLED = 249, UNSEEN = 252, SKIPPED = 254, PENDING = -1 };
+       CONTENT = 11, TOO_LARGE = 12, NOT_SERVING = 13, JSON_ERROR = 14, THROTTLED = 249, UNSEEN = 252, SKIPPED = 254,
+       PENDING = -1 };
 enum content { TEXT, JSON, MARKUP, CACHED, OPAQUE };
 enum { FIRST_PAUSE_US = 1000000, MAX_PAUSE_US = 32000000, CALM_US = 60000000, MAX_RETRY_AFTER_S = 3600 };
 enum { MIN_INTERVAL_US = 100000, MAX_TIMEOUT_US = 10000000, START_DELAY_US = 50000 };
@@ -105,12 +107,22 @@ struct target {
 	int rejected, unaccepted; /* consecutive responses: with an unaccepted status below 500, and of any kind */
 };
 
+/* The search of a body for a top-level "error" or "errors" that is not empty. */
+struct json {
+	enum { AT_START, IN_STRUCTURE, IN_STRING, AFTER_KEY, AT_VALUE, IN_NUMBER, IN_VALUE, HAS_ERROR, NO_OBJECT } state;
+	int depth, is_escaped;
+	char closer; /* of the string, array or object that is the key's value */
+	size_t size;
+	char text[6 * sizeof "errors"]; /* the first `size` bytes of the current string; a letter may take 6 */
+};
+
 struct probe {
 	enum state state;
 	enum part part;
 	enum content content;
 	int fd, target, status, chunked, has_text;
 	int matched; /* the expected text was in the response */
+	struct json json;
 	struct slot *slot;
 	int borrowed; /* the connection came from the slot */
 	int follows_drop;
@@ -296,7 +308,7 @@ static void back_off(struct target *config, int64_t retry_after_s)
 
 static void finish_probe(struct probe *probe, int outcome)
 {
-	int complete = outcome == OK || outcome == STATUS || outcome == CONTENT; /* if the target is http */
+	int complete = outcome == OK || outcome == STATUS || outcome == CONTENT || outcome == JSON_ERROR; /* if http */
 	if (outcome == STATUS && probe->status == 429) {
 		outcome = THROTTLED;
 		back_off(&targets[probe->target], probe->retry_after_s);
@@ -565,6 +577,76 @@ static void classify_content(struct probe *probe, const char *data, size_t size)
 	}
 }
 
+static int is_error_key(const char *text, size_t size)
+{
+	size_t offset = 0;
+	for (const char *letter = "errors"; *letter && (offset < size || *letter != 's'); letter++) {
+		char escape[] = {'u', '0', '0', (char)('0' + *letter / 16), "0123456789abcdef"[*letter % 16]};
+		if (offset < size && text[offset] == *letter)
+			offset++;
+		else if (offset + 6 <= size && text[offset] == '\\' && !strncasecmp(text + offset + 1, escape, 5))
+			offset += 6;
+		else
+			return 0;
+	}
+	return offset == size;
+}
+
+/* Takes the next byte of a body, and decides as `reports_error` in base/inputs/json_errors.py does. */
+static void scan_json(struct json *json, char byte)
+{
+	int is_space = isspace((unsigned char)byte);
+	switch (json->state) {
+	case AT_START:
+		if (json->size < 3 && byte == "\xef\xbb\xbf"[json->size]) { /* a byte order mark */
+			json->size++;
+		} else if (!is_space) {
+			json->state = byte == '{' ? IN_STRUCTURE : NO_OBJECT;
+			json->depth = 1;
+		}
+		return;
+	case IN_STRING:
+		if (byte == '"' && !json->is_escaped)
+			json->state = json->depth == 1 && is_error_key(json->text, json->size) ? AFTER_KEY : IN_STRUCTURE;
+		else if (json->size < sizeof json->text)
+			json->text[json->size++] = byte;
+		json->is_escaped = byte == '\\' && !json->is_escaped;
+		return;
+	case AFTER_KEY:
+		if (byte == ':')
+			json->state = AT_VALUE;
+		if (byte == ':' || is_space)
+			return;
+		break; /* the string was a value */
+	case AT_VALUE:
+		if (is_space)
+			return;
+		json->closer = byte == '"' ? '"' : byte == '[' ? ']' : byte == '{' ? '}' : 0;
+		if (json->closer || byte == 't') {
+			json->state = json->closer ? IN_VALUE : HAS_ERROR;
+			return;
+		}
+		[[fallthrough]];
+	case IN_NUMBER:
+		if (!isdigit((unsigned char)byte) && byte != '-' && byte != '.')
+			break;
+		json->state = byte > '0' ? HAS_ERROR : IN_NUMBER;
+		return;
+	case IN_VALUE:
+		if (!is_space || json->closer == '"')
+			json->state = byte == json->closer ? IN_STRUCTURE : HAS_ERROR;
+		return;
+	case IN_STRUCTURE:
+		break;
+	case HAS_ERROR:
+	case NO_OBJECT:
+		return;
+	}
+	json->state = byte == '"' ? IN_STRING : IN_STRUCTURE;
+	json->size = 0;
+	json->depth += (byte == '{' || byte == '[') - (byte == '}' || byte == ']');
+}
+
 /* The three parsers take the next piece of a response, of size 0 at its end, and return an outcome or PENDING. */
 static int parse_tcp(struct probe *probe, const char *data, size_t size)
 {
@@ -579,7 +661,9 @@ static int http_complete(const struct probe *probe)
 	const struct target *config = &targets[probe->target];
 	if (probe->status < config->min_status || probe->status > config->max_status)
 		return STATUS;
-	return probe->matched || !config->expected_size ? OK : CONTENT;
+	if (config->expected_size)
+		return probe->matched ? OK : CONTENT;
+	return probe->json.state == HAS_ERROR ? JSON_ERROR : OK;
 }
 
 /* Returns the number at the start of a field, or a negative value if there is none. */
@@ -751,6 +835,8 @@ static int parse_http(struct probe *probe, const char *data, size_t size)
 			}
 			search_expected(probe, data + offset, consumed);
 			classify_content(probe, data + offset, consumed);
+			for (size_t i = 0; i < consumed && probe->json.state < HAS_ERROR; i++)
+				scan_json(&probe->json, data[offset + i]);
 			if (!probe->remaining && probe->part == BODY)
 				outcome = http_complete(probe);
 			else if (!probe->remaining)
