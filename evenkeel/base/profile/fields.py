@@ -93,8 +93,9 @@ class DisruptionScope(Section, frozen=True):
     accept_outage: tuple[str, ...] = ()
     """Globs of namespace/name: Services and workloads whose last Ready pod a fault may hit."""
     disposable_data: tuple[str, ...] = ()
-    """Globs of namespace/name: workloads whose data in memory or in an emptyDir a fault may erase, such as a cache.
-    An entry without a wildcard also lets a pod and its replacement write to one volume at the same time."""
+    """Globs of namespace/name: workloads whose data in memory, in a container's own files or in an emptyDir a fault may
+    erase, such as a cache. An entry without a wildcard also lets a pod and its replacement write to one volume at the
+    same time."""
     nodes: bool = False
     """Whether `evenkeel prove` plans faults on nodes and zones, which hit other namespaces too, without `--scenario`.
     It always does on a cluster that Evenkeel created."""
@@ -196,7 +197,7 @@ class Probe(Server, frozen=True):
     expect_status: int | str | None = None
     """A status, or a range such as 200-399; by default 200-299."""
     expect_text: str = ""
-    """Text that the response body must contain."""
+    """Text that the response body must contain. Without it, a JSON body with `error` or `errors` is a failure."""
     timeout_s: Annotated[float, Meta(ge=0.01, le=10)] = 1.0
     rate: Annotated[float, Meta(ge=2, le=10)] = 10.0
     """The requests per second from each client."""

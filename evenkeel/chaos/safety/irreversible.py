@@ -10,14 +10,15 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum, auto
 from http import HTTPStatus
+from itertools import chain, zip_longest
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from evenkeel.base.profile import matches_any_glob
-from evenkeel.chaos.safety import overlap, pod_data, run_namespace
+from evenkeel.chaos.safety import database_files, overlap, pod_data, run_namespace
 from evenkeel.chaos.safety.blast_radius import Effect, Footprint, read_pods
-from evenkeel.chaos.safety.pod_data import Loss
+from evenkeel.chaos.safety.pod_data import Data, Loss
 from evenkeel.chaos.safety.preflight import Refusal
 from evenkeel.kube.objects.base import Metadata, Object
 from evenkeel.kube.objects.cluster import ConfigMap
@@ -89,19 +90,24 @@ def refusals(
     pods: Sequence[Pod],
     others: Sequence[Footprint] = (),
     disposable_data: Sequence[str] = (),
+    *,
+    may_recall: bool = False,
 ) -> list[Refusal]:
     """Return a refusal for each harm that a fault with these footprints may do to a workload.
 
     `pods` are all pods of the footprints' namespaces. `others` are the footprints of the faults that are in place.
+    `may_recall` accepts an earlier look into a container, which is enough for a dry run.
     """
     workloads: _Workloads = defaultdict(list)
     for pod in pods:
         if workload_name(pod):
             workloads[_Owner.of(pod)].append(pod)
+    protected = {owner: each for owner, each in workloads.items() if not matches_any_glob(owner.key, disposable_data)}
+    written = _written_data(rest, footprints, protected, may_recall)
     found: list[Refusal] = []
     for owner, members in sorted(workloads.items()):
         ended = [pod for pod in members if any(_ends(footprint, pod) for footprint in footprints)]
-        deleted = [pod for pod in ended if any(_effect(footprint, pod) in DELETIONS for footprint in footprints)]
+        deleted = [pod for pod in ended if _is_deleted(footprints, pod)]
         if not ended:
             continue
         if lost := _never_replaced(owner, ended, deleted):
@@ -111,9 +117,9 @@ def refusals(
         # A glob that is meant for a namespace's caches must not expose the volume of its database.
         if owner.key not in disposable_data:
             found += _second_writer(rest, owner, footprints, deleted, members)
-        if not matches_any_glob(owner.key, disposable_data):
+        if owner in protected:
             loss = _loss(footprints, [other.remaining(pods) for other in others], members)
-            found += _erased(rest, owner, loss, ended, deleted, workloads)
+            found += _erased(rest, owner, loss, ended, deleted, workloads, written.get(owner))
     return found
 
 
@@ -165,6 +171,27 @@ def _effect(footprint: Footprint, pod: Pod) -> Effect:
 
 def _ends(footprint: Footprint, pod: Pod) -> bool:
     return _effect(footprint, pod) is not Effect.NONE
+
+
+def _is_deleted(footprints: Sequence[Footprint], pod: Pod) -> bool:
+    return any(_effect(footprint, pod) in DELETIONS for footprint in footprints)
+
+
+def _written_data(
+    rest: Rest, footprints: Sequence[Footprint], workloads: _Workloads, may_recall: bool
+) -> dict[_Owner, Data]:
+    """Return the data that a look into the containers that the fault ends has shown."""
+    ended = (
+        [pod for pod in members if any(_ends(footprint, pod) for footprint in footprints)]
+        for members in workloads.values()
+    )
+    owners = {
+        look: _Owner.of(pod)
+        for pod in filter(None, chain(*zip_longest(*ended)))  # one pod of each workload first, in case time runs out
+        for look in database_files.looks(pod, is_deleted=_is_deleted(footprints, pod))
+    }
+    found = database_files.find(rest.client, list(owners), may_recall=may_recall)
+    return {owners[look]: Data(Loss.SOME_PODS, evidence) for look, evidence in found.items()}
 
 
 def _never_replaced(owner: _Owner, ended: Sequence[Pod], deleted: Sequence[Pod]) -> Irreversible | None:
@@ -229,13 +256,19 @@ def _loss(footprints: Sequence[Footprint], others: Sequence[Footprint], members:
 
 
 def _erased(
-    rest: Rest, owner: _Owner, loss: Loss, ended: Sequence[Pod], deleted: Sequence[Pod], workloads: _Workloads
+    rest: Rest,
+    owner: _Owner,
+    loss: Loss,
+    ended: Sequence[Pod],
+    deleted: Sequence[Pod],
+    workloads: _Workloads,
+    written: Data | None,
 ) -> Iterator[Irreversible]:
     started = [pod for pod in deleted or ended if pod.status.phase != "Pending"]
     if not started:
         return
     workload = _as_workload(rest, owner, started[0])
-    data = pod_data.at_risk(workload, is_deleted=bool(deleted))
+    data = written or pod_data.at_risk(workload, is_deleted=bool(deleted))
     if data is None or loss < data.erased_by:
         return
     workload = _with_declarations(rest, owner, workload, started[0])

@@ -13,7 +13,7 @@ from pathlib import PurePosixPath
 from typing import NamedTuple
 
 from evenkeel.kube.node_matching import pinned_node
-from evenkeel.kube.objects.pod import Container
+from evenkeel.kube.objects.pod import Container, Pod, PodSpec, Volume
 from evenkeel.kube.snapshot.views.software import is_idle, program_name
 from evenkeel.kube.snapshot.views.workloads import Workload
 from evenkeel.model.software.catalogue import names_data_store, product_of
@@ -89,7 +89,6 @@ class _Directories(NamedTuple):
 def _directories(workload: Workload, container: Container, is_deleted: bool) -> _Directories:
     """Return the paths of the volumes in which a container may keep state. One named like scratch space saves none."""
     volumes = {volume.name: volume for _, volume in workload.volumes}
-    may_move = workload.kind != "DaemonSet" and not pinned_node(workload.spec)
     found = _Directories([], [])
     for mount in container.volume_mounts or ():
         volume, path = volumes.get(mount.name), mount.mount_path
@@ -98,12 +97,24 @@ def _directories(workload: Workload, container: Container, is_deleted: bool) -> 
         claim = volume.persistent_volume_claim
         if volume.config_map or volume.secret or volume.projected or volume.downward_api or (claim and claim.read_only):
             continue
-        is_left_behind = may_move and volume.host_path is not None
-        if is_deleted and (volume.empty_dir is not None or volume.ephemeral is not None or is_left_behind):
+        if is_deleted and _is_lost_with_pod(volume, workload.kind, workload.spec):
             found.erased.append(path)
         elif DATA_PATH.search(path) or not _SCRATCH_NAME.search(path):
             found.kept.append(path)
     return found
+
+
+def erased_mounts(pod: Pod, container: Container) -> tuple[str, ...]:
+    """Return the paths of all volumes that a container may write to, and that the pod's replacement would lack."""
+    kind = pod.controller.kind if pod.controller else "Pod"
+    lost = {volume.name for volume in pod.spec.volumes or () if _is_lost_with_pod(volume, kind, pod.spec)}
+    mounts = container.volume_mounts or ()
+    return tuple(mount.mount_path for mount in mounts if mount.name in lost and not mount.read_only)
+
+
+def _is_lost_with_pod(volume: Volume, kind: str, spec: PodSpec) -> bool:
+    is_left_behind = volume.host_path is not None and kind != "DaemonSet" and not pinned_node(spec)
+    return volume.empty_dir is not None or volume.ephemeral is not None or is_left_behind
 
 
 def _store(container: Container) -> str:

@@ -181,10 +181,11 @@ class SeccompProfile(Model):
 
 
 class SecurityContext(Model):
-    """The fields of a pod's or container's security context that controls and Pod Security admission read."""
+    """The fields of a pod's or container's security context that Evenkeel reads."""
 
     privileged: bool | None = None
     allow_privilege_escalation: bool | None = None
+    read_only_root_filesystem: bool | None = None
     run_as_non_root: bool | None = None
     run_as_user: int | None = None
     capabilities: Capabilities | None = None

@@ -94,7 +94,9 @@ def of_footprints(
     unchecked = [pod for pod in victims if not _may_replace(others, pod)]
     refused = []
     if not context.cluster.disposable:
-        refused = irreversible.refusals(context.rest, footprints, pods, others, disposable_data)
+        refused = irreversible.refusals(
+            context.rest, footprints, pods, others, disposable_data, may_recall=context.cluster.dry_run
+        )
     refused = refused or staged_updates.refusals(context.rest, unchecked)
     doubt = ""
     try:
