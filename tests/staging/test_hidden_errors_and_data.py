@@ -45,7 +45,7 @@ def test_a_probe_that_gets_an_error_in_json_tests_nothing(staging: Staging) -> N
 
 
 def test_a_database_in_a_container_is_kept_unless_it_is_disposable(staging: Staging) -> None:
-    in_container = notes("notes", FILE="/notes")
+    in_container = notes("notes", FILE="/usr/lib/python3/notes")
     pod_spec(in_container)["securityContext"] = {"runAsUser": 0}  # no other user may write to the image
     in_volume = notes("tickets", FILE="/tmp/tickets")
     pod_spec(in_volume)["volumes"].append({"name": "tmp", "emptyDir": {}})

@@ -1,5 +1,5 @@
 # Prints, in base64, the path and the first bytes of each file that was written since this container started.
-# It changes nothing. It needs only readlink, head and base64, because many images have no find.
+# It changes nothing. It needs only readlink, stat, head and base64, because many images have no find.
 #
 #     sh -c SCRIPT sh SECONDS HEAD_BYTES MAX_OUTPUT CONTAINER_ID MOUNTS NEW ALL
 #
@@ -45,10 +45,22 @@ list() {
     done
 }
 
+# overlayfs copies all parents of a file that is written, so a directory with the image's ctime has no new file below it.
+# The runtime itself copies some directories shortly before it mounts /proc.
+without_untouched() {
+    overlay=$(stat -c %d /) oldest=$(($(stat -c %Y "$started") - 60))
+    [ "$(stat -f -c %t /)" = 794c7630 ] || overlay=
+    stat -c '%d %Z %n' -- "$@" | while IFS=' ' read -r device changed path; do
+        [ "$device" = "$overlay" ] && [ "$changed" -lt "$oldest" ] || printf '%s\n' "$path"
+    done
+}
+
 # Breadth first, because data is near the top and libraries are deep.
 search() {
     since=$1 level=$2
-    while [ "$level" ] && clock && [ "$now" -le "$deadline" ]; do level=$(list $level); done
+    while [ "$level" ] && clock && [ "$now" -le "$deadline" ]; do
+        level=$(without_untouched $(list $level))
+    done
 }
 
 heads() {

@@ -5,7 +5,9 @@ The real script runs in a directory that stands for the container. tests/staging
 
 from __future__ import annotations
 
+import base64
 import os
+import re
 import sqlite3
 import subprocess
 import threading
@@ -167,7 +169,7 @@ def test_a_sidecar_is_searched_too(api, containers, harms):
 @pytest.mark.parametrize("shell", ["dash", "bash", "busybox"])
 def test_each_shell_finds_a_database_among_many_files_and_follows_no_link(api, containers, harms, tmp_path, shell):
     (tools := tmp_path / "bin").mkdir()
-    for name in ("sh", "head", "readlink", "base64"):
+    for name in ("sh", "head", "readlink", "stat", "base64"):
         source = shell if name == "sh" or shell == "busybox" else name
         (tools / name).symlink_to(installed([source], source, f"**/bin/{source}").path)
     containers.environment = {"PATH": str(tools)}
@@ -233,3 +235,24 @@ def test_dry_runs_share_a_search_but_a_real_run_looks_again(api, containers, set
     assert ROW not in repr(result)
     assert [change for change in api.changed if "/reference/" in change] == []
     assert runner.dry_run(experiment, settings, fault).is_irreversible
+
+
+IN_A_CONTAINER = """
+set -e
+mount -t tmpfs none "$1" && cd "$1"
+mkdir -p upper work root claim/data containers/abc/volume
+mount -t overlay none -o lowerdir=/usr,upperdir=upper,workdir=work root && cd root
+mkdir proc dev kept && ln -s . usr && touch dev/null && mount --bind /dev/null dev/null && mount -t proc none proc
+mount --bind ../claim kept && mount --bind ../containers/abc/volume kept/data
+for file in share/doc/dash/deep kept/safe kept/data/in-image-volume; do echo written > $file; done
+shift && exec chroot . "$@"
+"""
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root may mount")
+def test_a_search_of_an_overlay_enters_the_volumes_of_the_image_but_no_claim(tmp_path):
+    look = database_files.Look("shop", "web", "main", "abc", mounts=("/kept",), new_files_in=("/",), all_files_in=())
+    command = ["unshare", "--mount", "--pid", "--fork", "sh", "-c", IN_A_CONTAINER, "sh", tmp_path]
+    output = subprocess.run([*command, *database_files.command(look)], capture_output=True, check=True).stdout
+    found = re.findall(rb"==> (.*) <==\nwritten", base64.b64decode(output))
+    assert sorted(found) == [b"/kept/data/in-image-volume", b"/share/doc/dash/deep"]
