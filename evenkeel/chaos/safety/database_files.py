@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from evenkeel.chaos.safety import pod_data
 from evenkeel.chaos.safety.database_formats import HEAD_BYTES, database_of
-from evenkeel.kube import pod_stream
+from evenkeel.kube import official_client, pod_stream
 from evenkeel.kube.client import Client
 from evenkeel.kube.objects.pod import Pod
 
@@ -63,6 +63,8 @@ def find(client: Client, wanted: Sequence[Look], *, may_recall: bool = False) ->
 
     With `may_recall`, a search that this process has made is not repeated.
     """
+    if wanted:
+        official_client.websocket_module()  # takes seconds on a busy machine, which must not count against the limit
     pool = ThreadPoolExecutor(AT_ONCE)
     searches = {look: pool.submit(_search, client, look) for look in wanted if not (may_recall and look in _latest)}
     try:
