@@ -88,8 +88,9 @@ def changes(sources: Iterable[Source], pods: Iterable[Pod]) -> list[str]:
     ]
 
 
-def as_cause(changed: Sequence[str]) -> str:
-    return f"; since the running pods started, {' and '.join(changed)}" if changed else ""
+def after(changed: Sequence[str], observed: str) -> str:
+    """Return what was observed, behind its likely causes, so that a shortened text still names them."""
+    return f"{' and '.join(changed)} since the running pods started, and {observed}" if changed else observed
 
 
 def _start(pod: Pod) -> float | None:

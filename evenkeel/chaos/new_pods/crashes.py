@@ -31,8 +31,9 @@ def require_same_work(rest: Rest, pods: Sequence[Pod], older: Sequence[Pod]) -> 
     for pod in (pod for pod in pods if pod.metadata.uid not in uids and not pod.metadata.deletion_timestamp):
         moved = _moved_tags(pod, older)
         if problem := crash(rest, pod) or (moved and "runs another image"):
-            cause = configuration.as_cause([*_likely_changes(rest, pod, older), *moved])
-            raise NewPodError(f"the new Pod {pod.namespace}/{pod.name} {problem}{cause}; {MAKE_THEM_WORK}")
+            changes = [*_likely_changes(rest, pod, older), *moved]
+            observed = configuration.after(changes, f"the new Pod {pod.namespace}/{pod.name} {problem}")
+            raise NewPodError(f"{observed}; {MAKE_THEM_WORK}")
 
 
 def crash(rest: Rest, pod: Pod) -> str:

@@ -10,6 +10,7 @@ import threading
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
+from contextvars import copy_context
 from http import HTTPStatus
 from itertools import batched
 from typing import NamedTuple
@@ -107,9 +108,12 @@ def obstacles(context: ExperimentContext, settings: Settings, pods: Iterable[Pod
 
     found: dict[int, Obstacle | None] = {}
     crowded: list[int] = []
+    caller = copy_context()  # which shows progress
     try:
         for batch in batched(range(len(workloads)), MAX_AT_ONCE, strict=False):
-            found |= run_concurrently(lambda index: check(index, is_alone=len(workloads) == 1), batch)
+            found |= run_concurrently(
+                lambda index: caller.copy().run(check, index, is_alone=len(workloads) == 1), batch
+            )
         for index in crowded:
             del _trials[_key(context, workloads[index])]
             found[index] = check(index, is_alone=True)
@@ -193,7 +197,7 @@ _PROBE = f"give its Service a request under `probes` in the policy, or {_RESTART
 
 def _changed(replacement: Replacement, sources: Sequence[Source], remedy: str) -> Obstacle | None:
     if changes := configuration.changes(sources, replacement.old):
-        observed = f"nothing shows that a new pod would do the same work{configuration.as_cause(changes)}"
+        observed = configuration.after(changes, "nothing shows that a new pod would do the same work")
         return replacement.obstacle(Cause.CHANGED_CONFIGURATION, observed, remedy)
     if unread := [source.name for source in sources if not source.is_readable]:
         observed = f"{' and '.join(unread)} may have changed since the running pods started"
@@ -217,8 +221,8 @@ def _try(
         obstacle = _changed(replacement, sources, _RESTART) or images.obstacle(context, replacement)
         return _Trial(sources, obstacle, has_had_canary=False)
     if outcome.cause:
-        cause = configuration.as_cause([*configuration.changes(sources, replacement.old), *outcome.other_images])
-        obstacle = replacement.obstacle(outcome.cause, outcome.observed + cause)
+        changes = [*configuration.changes(sources, replacement.old), *outcome.other_images]
+        obstacle = replacement.obstacle(outcome.cause, configuration.after(changes, outcome.observed))
     elif outcome.other_images:
         obstacle = images.unreleased(replacement, outcome.other_images)
     elif profile.journeys or settings.app_url or locustfile.configured(settings, profile):
@@ -241,6 +245,6 @@ def _await_new(context: ExperimentContext, replacement: Replacement) -> Obstacle
             return None
         if pod.restarts > first.restarts:  # an earlier fault may have restarted it
             changes = configuration.changes(configuration.read(context.rest, pod), replacement.old)
-            observed = f"the new Pod {pod.name} {crashes.crash(context.rest, pod)}{configuration.as_cause(changes)}"
+            observed = configuration.after(changes, f"the new Pod {pod.name} {crashes.crash(context.rest, pod)}")
             return replacement.obstacle(Cause.CRASHES, observed)
     return replacement.obstacle(Cause.NOT_READY, f"the new Pod {first.name} did not stay Ready")

@@ -15,7 +15,7 @@ from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.clients.probes import pod_manifest
 from evenkeel.chaos.context.application import DAEMON_SET
 from evenkeel.chaos.context.experiment_context import ExperimentContext
-from evenkeel.chaos.new_pods import trial_pod
+from evenkeel.chaos.new_pods import configuration, trial_pod
 from evenkeel.chaos.new_pods.obstacle import Cause, Obstacle
 from evenkeel.chaos.new_pods.replacement import Manifest, Replacement
 from evenkeel.kube import own_pods
@@ -47,7 +47,7 @@ def differences(new: Pod, old: Sequence[Pod], containers: Iterable[Container]) -
     """Describe each of the `containers` whose image in `new` has another digest than in one of the `old` pods."""
     digests = _digests(new)
     return [
-        f"the image of container {container.name} has changed to the digest {digest[:12]}"
+        f"the image of container {container.name} has changed"
         for container in containers
         if (digest := digests.get(container.name))
         if any(_digests(pod).get(container.name, digest) != digest for pod in old)
@@ -60,7 +60,7 @@ def changed(replacement: Replacement, new: Pod) -> list[str]:
 
 
 def unreleased(replacement: Replacement, changes: Sequence[str]) -> Obstacle:
-    observed = f"a new pod would release another image: {' and '.join(changes)}"
+    observed = configuration.after(changes, "a new pod would release that other digest")
     return replacement.obstacle(Cause.OTHER_IMAGE, observed, "release it yourself, or pin the running image by digest")
 
 

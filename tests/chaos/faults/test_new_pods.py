@@ -22,6 +22,7 @@ from evenkeel.chaos.new_pods.obstacle import Cause
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.prove.run import health
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError
+from evenkeel.kube import admission
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError, resource_path
@@ -176,8 +177,8 @@ def test_another_image_is_a_refusal(deploy, running, request, monkeypatch, kind)
 
 def test_a_tag_that_moves_after_the_trial_stops_the_rollout(deploy, running, request, monkeypatch):
     web = running(deploy("Deployment", minReadySeconds=3))
-    rollout = Chaos(web.settings, request).fault("rolling-update", start=False)
-    with pytest.raises(pytest.fail.Exception, match="another image"), rollout:
+    prepared = Chaos(web.settings, request).fault("rolling-update", start=False)
+    with pytest.raises(pytest.fail.Exception, match="another image"), prepared as rollout:
         monkeypatch.setattr(rollouts, "DIGEST", "sha256:2")
         rollout.start()
         time.sleep(30)
@@ -229,6 +230,15 @@ def test_a_pod_that_would_not_be_admitted_fails_the_test_and_the_dry_run(server,
     assert (result["verdict"], db.lost, "PodSecurity" in refusal) == ("fail", 0, True)
 
 
+def is_over_quota(workload):
+    pod = {"kind": "Pod", "metadata": {"name": "one-more"}, "spec": {"containers": [{"name": "app", "image": "app"}]}}
+    try:
+        admission.dry_run_once(workload.context.rest, "default", pod)
+    except RestError as error:
+        return admission.EXCEEDED_QUOTA in str(error)
+    return False
+
+
 @pytest.mark.parametrize(("hard", "expected"), [("3", []), ("2", [Cause.OVER_QUOTA])])
 def test_a_full_quota_has_room_for_a_replacement_and_an_overdrawn_one_has_not(server, deploy, running, hard, expected):
     db = running(deploy("StatefulSet"))
@@ -236,7 +246,7 @@ def test_a_full_quota_has_room_for_a_replacement_and_an_overdrawn_one_has_not(se
     try:
         status = {"status": {"hard": {"pods": hard}, "used": {"pods": "3"}}}
         db.context.rest.merge(resource_path("resourcequotas", "default", "pods", "status"), status)
-        time.sleep(0.5)  # until admission has seen it
+        assert any(is_over_quota(db) for _ in attempts(20, 0.2))
         assert db.causes() == expected
     finally:
         server.kubectl("delete", "quota", "pods")

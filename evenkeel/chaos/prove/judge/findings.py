@@ -56,6 +56,7 @@ from evenkeel.report.plan import describe_weakness
 
 MAX_ATTEMPTS = 3  # the most faults that a test gets without sharing them with other victims
 NEVER_RESPONDED = "its requests fail without any fault; check its targetPort, its NetworkPolicies and `probes`"
+NEW_PODS_FAIL = "the estimate counts on new pods, which do not work"
 OVERLOADED = "the cluster was overloaded"
 UNCLEAR = "its fault was overloaded, shared or disturbed by others, and there was no time to repeat it"
 
@@ -167,6 +168,11 @@ class Findings:
         """Return the cell to report: the measured one if there is one, and never better than any measurement."""
         if estimate.effect in (Effect.OK, Effect.PART) and row.name in self.unsteady - self._steady:
             return Cell(scenario=estimate.scenario, effect=Effect.UNKNOWN, reason=NEVER_RESPONDED)
+        defect = WeaknessKind.NEW_PODS_FAIL, row.name, ""
+        if estimate.effect in (Effect.OK, Effect.PART) and any(
+            each.key == defect for each in self.weaknesses.confirmed
+        ):
+            return Cell(scenario=estimate.scenario, effect=Effect.UNKNOWN, reason=NEW_PODS_FAIL)
         cell = self._measured_cells.get(PlannedTest(row.name, estimate.scenario), estimate)
         return at_least_as_measured(row, cell, self._results)
 
