@@ -123,7 +123,7 @@ lint: $(READY)
 
 # Needs no root and, once .venv exists, no network. The variable makes a test fail if it asks for a program to be fetched.
 test-unit: $(READY) prober
-	EVENKEEL_UNIT_TESTS=1 $(PYTHON_HERE) -m pytest tests -q -n logical --dist loadfile \
+	$(PYTHON_HERE) -m pytest tests -q -n logical --dist loadfile \
 	-m "not (integration or timed or lab or nightly or kind)" $(ARGS)
 
 # The quickest tests come first. The lab is built in the CPU time that they leave idle. `setup` waits for that build, or

@@ -6,7 +6,7 @@ import gc
 import os
 import re
 from collections.abc import Generator, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from functools import cache
 from pathlib import Path
 
@@ -21,6 +21,7 @@ from evenkeel.lab.artifacts import ArtifactError
 from evenkeel.lab.artifacts.requirements import check_host
 from evenkeel.report.recorder import MEASUREMENT_PROPERTIES
 from tests import cpu_contention
+from tests.bare_machine import bare_machine, is_unit_test
 from tests.clocks import THREADS, ManualClock
 from tests.nightly_parts import PARTS
 
@@ -126,6 +127,13 @@ def _allow_rerun(item: pytest.Item) -> None:
         item.add_marker(pytest.mark.flaky(reruns=1, reruns_delay=20, condition=cpu_was_saturated))
     else:
         item.add_marker(pytest.mark.flaky(reruns=1, condition=cpu_was_contended))
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object]:
+    """Run a unit test on a bare machine. Unlike a fixture, this also covers the fixtures of its module."""
+    with bare_machine() if is_unit_test(item) else nullcontext():
+        return (yield)
 
 
 @pytest.hookimpl(wrapper=True)

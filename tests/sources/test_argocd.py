@@ -292,6 +292,8 @@ def test_a_kustomization_that_lists_its_own_application_runs_once(tmp_path: Path
     assert [workload.reference for workload in environment.snapshot.list_objects(Deployment)] == ["Deployment shop/web"]
 
 
+@pytest.mark.integration
+@pytest.mark.usefixtures("renderers")
 @pytest.mark.parametrize(
     ("options", "count"), [({}, 1), ({"kubeVersion": "1.25.0"}, 2), ({"apiVersions": ["acme.example/v1"]}, 3)]
 )

@@ -97,6 +97,7 @@ def apply_patch(patch: Patch, objects: list[Manifest], folder: Path) -> list[Man
         pytest.param(Scenario.ROLLOUT, web(2, strategy={"type": "Recreate"}), Effect.OK, id="all pods stopped at once"),
     ],
 )
+@pytest.mark.integration
 def test_the_patch_fixes_the_cell(scenario: Scenario, objects: list[Manifest], after: Effect, tmp_path: Path) -> None:
     before = cell(scenario, *objects, live=False)
     assert before.effect is not after
@@ -108,6 +109,7 @@ def test_the_patch_fixes_the_cell(scenario: Scenario, objects: list[Manifest], a
     assert cell(scenario, *patched, live=False).effect is after
 
 
+@pytest.mark.integration
 def test_a_shorter_toleration_replaces_the_pods_of_a_failed_node_sooner(tmp_path: Path) -> None:
     other: dict[str, Any] = {"key": "gpu", "operator": "Exists"}
     objects = web(2, spec={"tolerations": [other]})
@@ -125,6 +127,7 @@ def test_no_replica_patch_is_offered_for_a_single_instance_database() -> None:
     assert cell(Scenario.POD, *web(1, spec=redis), live=False).causes[0].patch is None
 
 
+@pytest.mark.integration
 def test_a_new_pdb_makes_a_drain_evict_one_pod_at_a_time(tmp_path: Path) -> None:
     objects = web(2, spec=SLEEPS)
     patch = cell(Scenario.DRAIN, *objects, live=False).causes[0].patch
