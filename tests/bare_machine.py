@@ -13,11 +13,16 @@ import pytest
 
 from evenkeel.artifacts import conda, products, renderers
 
+_PRODUCTS = (*products.PRODUCTS, products.KWOK, products.KARPENTER)
 HIDDEN_PROGRAMS = frozenset(
     {
         *renderers.PACKAGES,
         renderers.HELMFILE.name,
-        *(each.name for product in (*products.PRODUCTS, products.KWOK, products.KARPENTER) for each in product.binaries),
+        *(
+            each.name
+            for product in (*products.PRODUCTS, products.KWOK, products.KARPENTER)
+            for each in product.binaries
+        ),
         "go",
         *conda._CLIENTS,
     }

@@ -8,9 +8,8 @@ import msgspec
 
 from evenkeel.audit import inventory
 from evenkeel.audit.opening import Input
-from evenkeel.base.confidentiality import redact
+from evenkeel.base.confidentiality import policy_values
 from evenkeel.base.profile import Profile
-from evenkeel.base.profile.addresses import services_in
 from evenkeel.base.result.model import Part
 from evenkeel.report.writer import RunHeader
 
@@ -40,10 +39,4 @@ def profile_header(profile: Profile) -> dict[str, Any]:
     values = msgspec.to_builtins(profile)
     for metadata_key in ("name", "extends", "description", "source", "waivers", "baseline", "environments"):
         del values[metadata_key]
-    values["prometheus"] = msgspec.to_builtins(profile.prometheus.redacted())
-    values["grafana"] = msgspec.to_builtins(profile.grafana.redacted())
-    values["traffic"]["host"] = redact.address(profile.traffic.host)
-    values["addresses"] = {name: ", ".join(services_in(text)) for name, text in profile.addresses.items()}
-    probes = {service: [probe.redacted() for probe in definitions] for service, definitions in profile.probes.items()}
-    values["probes"] = msgspec.to_builtins(probes)
-    return {"name": profile.name, "policy": profile.source.file, "values": values}
+    return {"name": profile.name, "policy": profile.source.file, "values": policy_values.public(values)}

@@ -5,6 +5,7 @@ Each cluster has its own directory of runs, and therefore its own history and `l
 
 from __future__ import annotations
 
+import os
 import signal
 import subprocess
 import sys
@@ -143,6 +144,7 @@ def _audit_member(member: Member, options: Sequence[str], base: Path) -> Cluster
     cluster_args = to_arguments(kubeconfig=member.kubeconfig, context=member.context)
     try:
         directory = runs.new_run_directory(member.folder(base))
+        runs.saved_directories.add(directory)
         command = [
             sys.executable,
             "-P",
@@ -157,6 +159,7 @@ def _audit_member(member: Member, options: Sequence[str], base: Path) -> Cluster
         try:
             process = subprocess.run(
                 command,
+                env=os.environ | {runs.STORE_ENV_VAR: ""},  # the fleet uploads all runs at its end
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.PIPE,

@@ -16,7 +16,7 @@ from typer.core import TyperGroup
 
 from evenkeel.base.confidentiality import free_text
 from evenkeel.base.installation.version import own_version
-from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED
+from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR
 from evenkeel.cli import help_layout
 
 COMMANDS = {
@@ -155,29 +155,16 @@ def _ending_with_job(arguments: list[str]) -> AbstractContextManager[None]:
 
 
 def _upload_runs(code: int) -> int:
-    """Upload the runs to `$EVENKEEL_STORE`, if it is set, and return the resulting exit code.
-
-    Only `run` and `--fleet` upload. A failed upload changes `code` only if it is 0.
-    """
-    store_url = os.environ.get("EVENKEEL_STORE", "")
-    if not store_url or not (sys.argv[1:2] == ["run"] or "--fleet" in sys.argv):
+    """Upload the runs to `$EVENKEEL_STORE`, if it is set and this command is one that saves runs."""
+    if not (store_url := os.environ.get("EVENKEEL_STORE", "")):
         return code
-    from evenkeel.chaos.safety import interrupt
-    from evenkeel.cli import upload
-    from evenkeel.report.history.stores import StoreError
-    from evenkeel.report.runs import base_directory
+    from evenkeel.report import runs
 
-    base = base_directory()
-    try:
-        with interrupt.graceful_shutdown():
-            upload.upload_runs(store_url, base)
-    except (StoreError, interrupt.Interrupted) as error:
-        sys.stderr.write(
-            f"ERROR: not every run was copied to $EVENKEEL_STORE: {interrupt.describe(error)}; "
-            f"the rest stay in {base}, and the next `evenkeel run` tries again\n"
-        )
-        return code or (EXIT_BAD_INPUT if isinstance(error, StoreError) else EXIT_INTERRUPTED)
-    return code
+    if not (runs.saved_directories or sys.argv[1:2] == ["run"] or "--fleet" in sys.argv):
+        return code
+    from evenkeel.cli import upload
+
+    return upload.upload_at_exit(store_url, code)
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ import pytest
 
 from evenkeel.audit.control import LAYERS, get_control
 from evenkeel.audit.plugin import CONTROL_PROPERTY, READ_ONLY_LAYER_COUNT
+from evenkeel.base.confidentiality import redact
 from evenkeel.base.result import ha_core
 from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.verdict import merge
@@ -48,7 +49,7 @@ class Progress(SessionWatcher):
         """Announce a control that may take minutes, and before the first one the result of the audit."""
         control = get_control(getattr(item, "function", None))
         self._seconds = 0.0
-        self._test = item.name if control is None and not failed_tests.is_built_in(item) else ""
+        self._test = redact.text(item.name) if control is None and not failed_tests.is_built_in(item) else ""
         self._outcome = Verdict.PASS
         if control is not None and control.layer not in _DISRUPTIVE_LAYERS:
             return

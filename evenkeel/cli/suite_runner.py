@@ -21,7 +21,7 @@ from evenkeel.base.result.model import Run
 from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERNAL_ERROR, EXIT_INTERRUPTED
 from evenkeel.chaos.safety import interrupt
 from evenkeel.cli.custom_suites import CustomSuitesCheck, imported_afresh
-from evenkeel.report import recorder
+from evenkeel.report import private_parameters, recorder
 from evenkeel.sources.model import Environment
 
 UNUSED_PLUGINS = (
@@ -39,8 +39,9 @@ class SessionWatcher:
     interruption = ""
 
     def pytest_configure(self, config: pytest.Config) -> None:
-        """Keep the configuration."""
+        """Keep the configuration, and keep the parameters of the user's tests private."""
         self.config = config
+        private_parameters.register(config)
 
     def pytest_keyboard_interrupt(self, excinfo: pytest.ExceptionInfo[BaseException]) -> None:
         """Keep the reason for the interruption."""

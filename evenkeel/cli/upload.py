@@ -6,15 +6,18 @@ destination and version of the upload, so a run that has changed since is upload
 
 from __future__ import annotations
 
+import hashlib
 import os
+import sys
 import time
-from collections.abc import Iterator
-from contextlib import suppress
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
-from evenkeel.base.confidentiality import free_text, private_files
-from evenkeel.base.result.model import State
-from evenkeel.report import runs
+from evenkeel.base.confidentiality import private_files
+from evenkeel.base.result.model import Run, State
+from evenkeel.base.result.verdict import EXIT_BAD_INPUT, EXIT_INTERRUPTED
+from evenkeel.chaos.safety import interrupt
+from evenkeel.report import formats, overwriting, runs
 from evenkeel.report.history.stores import Bucket, StoreError
 
 UPLOADED_MARKER_FILE = ".stored"
@@ -22,17 +25,33 @@ ABANDONED_AFTER_S = 2 * 3600.0
 """The seconds without a write after which a `running` run counts as killed, and is uploaded as it is."""
 
 
-def upload_runs(store_url: str, base: Path) -> None:
-    """Upload every run below `base` that is not yet in `store_url` (the URL of a `Bucket`).
+def upload_at_exit(store_url: str, code: int) -> int:
+    """Upload this process's runs and all pending ones. Return the exit code, which a failure changes only from 0."""
+    base = runs.base_directory()
+    try:
+        with interrupt.graceful_shutdown():
+            upload_runs(store_url, base, runs.saved_directories)
+    except (StoreError, interrupt.Interrupted) as error:
+        sys.stderr.write(
+            f"ERROR: not every run was copied to ${runs.STORE_ENV_VAR}: {interrupt.describe(error)}; "
+            f"the rest stay where they are, and the next run tries those in {base} again\n"
+        )
+        return code or (EXIT_BAD_INPUT if isinstance(error, StoreError) else EXIT_INTERRUPTED)
+    return code
+
+
+def upload_runs(store_url: str, base: Path, others: Iterable[Path] = ()) -> None:
+    """Upload the runs below `base` and in the directories `others` that are not yet in the bucket `store_url`.
 
     Raises:
         StoreError: A run cannot be read or uploaded.
     """
-    pending = list(_pending_runs(store_url, base))
-    if not pending:
-        return
-    bucket = Bucket(store_url)
+    below_base = sorted(Path(folder) for folder, _, names in os.walk(base) if runs.RUN_FILE in names)  # skips `latest`
     try:
+        pending = [each for each in dict.fromkeys([*sorted(others), *below_base]) if _is_pending(store_url, each)]
+        if not pending:
+            return
+        bucket = Bucket(store_url)
         for directory in pending:
             marker = _marker_content(store_url, directory)
             _upload_run(bucket, directory, base)
@@ -41,20 +60,17 @@ def upload_runs(store_url: str, base: Path) -> None:
         raise StoreError(f"{error.filename}: {error.strerror}") from error
 
 
-def _pending_runs(store_url: str, base: Path) -> Iterator[Path]:
-    """Yield the directory of each ended or abandoned run that was not uploaded to this store in its present version."""
-    for folder, subfolders, names in os.walk(base):  # skips symlinks such as `latest`
-        subfolders.sort()
-        directory = Path(folder)
-        if runs.RUN_FILE in names and not (
-            UPLOADED_MARKER_FILE in names
-            and (directory / UPLOADED_MARKER_FILE).read_text() == _marker_content(store_url, directory)
-        ):
-            file = directory / runs.RUN_FILE
-            with suppress(runs.NoRunError):
-                ended = runs.read_header(file).state is not State.RUNNING
-                if ended or time.time() - file.stat().st_mtime > ABANDONED_AFTER_S:
-                    yield directory
+def _is_pending(store_url: str, directory: Path) -> bool:
+    """Return whether this is an ended or abandoned run that was not uploaded to this store in its present version."""
+    file, marker = directory / runs.RUN_FILE, directory / UPLOADED_MARKER_FILE
+    if not file.exists() or (marker.exists() and marker.read_text() == _marker_content(store_url, directory)):
+        return False
+    try:
+        has_ended = runs.read_run(file).state is not State.RUNNING
+    except runs.NoRunError as error:
+        sys.stderr.write(f"WARNING: not copied to ${runs.STORE_ENV_VAR}: {error}\n")
+        return False
+    return has_ended or time.time() - file.stat().st_mtime > ABANDONED_AFTER_S
 
 
 def _marker_content(store_url: str, directory: Path) -> str:
@@ -64,8 +80,18 @@ def _marker_content(store_url: str, directory: Path) -> str:
 
 def _upload_run(bucket: Bucket, directory: Path, base: Path) -> None:
     """Upload the files of one run. run.json is last, so its presence implies that the others exist."""
-    files = [file for file in sorted(directory.rglob("*")) if file.is_file() and not file.name.startswith(".")]
-    private = free_text.directory().resolve()  # $EVENKEEL_STATE may be within the run
-    files = [file for file in files if file.resolve().parent != private]
-    for file in sorted(files, key=lambda file: file == directory / runs.RUN_FILE):
-        bucket.write(file.relative_to(base).as_posix(), file.read_bytes())
+    stored = runs.read_file(directory / runs.RUN_FILE)
+    run, content = runs.decode_for_sharing(stored, directory / runs.RUN_FILE)
+    # The next run may get the same `--run-dir`, and must not replace this one in the bucket.
+    is_unique = runs.is_run_directory(directory) and directory.is_relative_to(base)
+    folder = directory.relative_to(base).as_posix() if is_unique else runs.directory_name(run.id)
+    rendered = {} if content == stored else dict(_reports(run, content))  # those on the disk hold private values too
+    for name in overwriting.files_beside(run, directory):
+        bucket.write(f"{folder}/{name}", rendered.get(name) or (directory / name).read_bytes())
+    bucket.write(f"{folder}/{runs.RUN_FILE}", content)
+
+
+def _reports(run: Run, content: bytes) -> Iterator[tuple[str, bytes]]:
+    digest = hashlib.sha256(content).hexdigest()
+    for each in formats.of_run(run).values():
+        yield from each.render(run, digest).items()

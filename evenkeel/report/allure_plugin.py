@@ -18,6 +18,7 @@ import allure_commons
 import msgspec
 import pytest
 from allure_commons.model2 import Attachment, Label, Link, Status, StatusDetails
+from allure_commons.utils import md5
 
 from evenkeel.base.confidentiality import free_text, private_files, redact
 from evenkeel.base.result.model import Control, Experiment, Load, State, Summary
@@ -89,6 +90,9 @@ class AllureResults:
             return
         self._recorder.assemble()
         _redact_failure(result, self._cause)
+        if hasattr(self._item, "callspec"):  # its parameters are free text, and allure-pytest hashes them into the id
+            result.parameters = [each for each in result.parameters if each.name not in self._item.callspec.params]
+            result.historyId = md5(failed_tests.name_of(self._item))
         if control := self._recorder.controls.get(failed_tests.name_of(self._item)):
             self._describe_control(result, control, self._item)
         for name, value in self._item.user_properties:

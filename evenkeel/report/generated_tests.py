@@ -34,6 +34,10 @@ class GeneratedTests:
         for name in self._written.keys() - _tests(run).keys():
             _exactly(self._written.pop(name)).remove(self._directory / name)
 
+    def unedited(self, run: Run) -> set[str]:
+        """Return the names of the tests of `run` whose files are as Evenkeel wrote them."""
+        return _tests(run).keys() - self.edited(run)
+
     def edited(self, run: Run) -> list[str]:
         """Return the names of the tests of `run` whose files hold something else."""
         return [name for name, content in _tests(run).items() if not _exactly(content).matches(self._directory / name)]

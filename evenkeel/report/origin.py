@@ -6,14 +6,12 @@ import getpass
 import hashlib
 import os
 import platform
-import re
 import shlex
 import sys
 from collections.abc import Sequence
-from itertools import pairwise
 from pathlib import Path
 
-from evenkeel.base.confidentiality import redact
+from evenkeel.base.confidentiality import command_line
 from evenkeel.base.inputs import bounded_file, git_history
 from evenkeel.base.inputs.limits import MAX_MANIFESTS_MIB, MIB
 from evenkeel.base.result.model import Origin
@@ -47,19 +45,10 @@ def _user() -> str:
 
 
 def redacted_command(arguments: Sequence[str]) -> str:
-    """Return the command line with passwords, tokens, header values and credentials in URLs hidden."""
+    """Return the command line without its private values."""
     program = Path(arguments[0])
-    words = [program.parent.name if program.name == "__main__.py" else program.name]
-    for previous, argument in pairwise(arguments):
-        name = previous if previous.startswith("-") and "=" not in previous else ""
-        if name.endswith("app-header") or argument.partition("=")[0].endswith("app-header"):
-            argument = re.sub(r":.*", f":{redact.HIDDEN}", argument, flags=re.DOTALL)
-        if name == "--during":  # a shell command can hold a secret in any form
-            argument = redact.HIDDEN
-        elif argument.startswith("--during="):
-            argument = f"--during={redact.HIDDEN}"
-        words.append(redact.message(f"{name}={argument}").partition("=")[2])
-    return shlex.join(words)
+    name = program.parent.name if program.name == "__main__.py" else program.name
+    return shlex.join([name, *command_line.public(arguments[1:])])
 
 
 def git_state(folder: Path) -> tuple[str, bool]:

@@ -10,6 +10,7 @@ from typing import NamedTuple
 from evenkeel.base.confidentiality.own_files import Signature
 from evenkeel.base.result.model import Run
 from evenkeel.report import runs
+from evenkeel.report.generated_tests import GeneratedTests
 
 
 class Output(NamedTuple):
@@ -79,6 +80,14 @@ def remove(directory: Path, outputs: Iterable[Output]) -> None:
     for output in outputs:
         for file in list(directory.glob(output.name)):
             output.signature.remove(file)
+
+
+def files_beside(run: Run, directory: Path) -> list[str]:
+    """Return the names of the run's reports, measurements and generated tests. The user's own files are left out."""
+    outputs = (output for output in (*_OF_EVERY_RUN, *_ON_REQUEST, *_OBSERVATION) if output is not RUN)
+    reports = (file for output in outputs for file in directory.glob(output.name) if output.signature.matches(file))
+    names = [file.relative_to(directory).as_posix() for file in reports]
+    return sorted({*names, *runs.sample_files(run, directory), *GeneratedTests(directory, None).unedited(run)})
 
 
 def earlier_run(directory: Path) -> Run | None:

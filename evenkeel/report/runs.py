@@ -11,6 +11,7 @@ import hashlib
 import os
 import re
 import secrets
+import shlex
 from collections.abc import Iterator
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
@@ -18,9 +19,11 @@ from pathlib import Path
 from urllib.parse import quote
 
 import msgspec
+from msgspec.structs import replace
 
+from evenkeel.base.confidentiality import command_line, policy_values, redact
 from evenkeel.base.confidentiality.private_files import DIRECTORY_MODE, write_atomically
-from evenkeel.base.inputs import bounded_file, work_tree
+from evenkeel.base.inputs import bounded_file, bounded_json, work_tree
 from evenkeel.base.inputs.limits import MAX_RESPONSE_MIB, MIB
 from evenkeel.base.result import migrations
 from evenkeel.base.result.model import Cluster, Matrix, Run, State, Summary, encode, parse_timestamp, timestamp
@@ -28,6 +31,7 @@ from evenkeel.base.result.plan import PlanResult
 lazy from evenkeel.report import points
 
 RUNS_DIRECTORY_ENV_VAR = "EVENKEEL_RUNS"
+STORE_ENV_VAR = "EVENKEEL_STORE"
 LATEST_LINK_NAME = "latest"
 RUN_FILE = "run.json"
 NIGHT = timedelta(hours=12)
@@ -37,6 +41,9 @@ A run that has both is a night by itself.
 """
 MAX_RUNS_SEARCHED = 200  # how many sibling runs are searched for a comparable one
 _ID = re.compile(r"\d{8}T\d{6}Z(?:-[0-9a-f]{4})?")
+
+saved_directories: set[Path] = set()
+"""Where this process has recorded runs, which it uploads when it ends."""
 
 
 class NoRunError(Exception):
@@ -174,16 +181,47 @@ def read_file(file: Path) -> bytes:
 
 
 def decode_run[T: (Run, RunHeader)](content: bytes, name: object, kind: type[T]) -> T:
-    """Decode run.json as `kind`. `name` identifies the file in error messages.
+    """Decode run.json as `kind`, without the private values that earlier releases saved. `name` is for errors.
 
     Raises:
         NoRunError: The content is not JSON or does not match the schema.
     """
+    decoded = _decode(content, name, kind)
+    if isinstance(decoded, Run):
+        _hide_private_values(decoded)
+    return decoded
+
+
+def decode_for_sharing(content: bytes, name: object) -> tuple[Run, bytes]:
+    """Return a run like `decode_run`, and its run.json. That is `content`, unless it holds private values."""
+    run = _decode(content, name, Run)
+    return run, encode(run) if _hide_private_values(run) else content
+
+
+def _hide_private_values(run: Run) -> bool:
+    """Change `run`, and return whether it had any."""
+    before = run.profile, run.origin, run.conformance
+    run.profile = replace(run.profile, values=policy_values.public(run.profile.values))
+    run.origin = replace(run.origin, command=_public_command(run.origin.command))
+    if run.conformance is not None:
+        run.conformance = replace(run.conformance, command=_public_command(run.conformance.command))
+    return before != (run.profile, run.origin, run.conformance)
+
+
+def _public_command(command: str) -> str:
     try:
+        return shlex.join(command_line.public(shlex.split(command)))
+    except ValueError:
+        return redact.HIDDEN
+
+
+def _decode[T](content: bytes, name: object, kind: type[T]) -> T:
+    try:
+        bounded_json.check_depth(content)
         return migrations.decode(content, kind)
     except msgspec.ValidationError as error:
         raise NoRunError(f"{name}: not an evenkeel.run/v1 file: {error}") from error
-    except msgspec.DecodeError as error:
+    except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise NoRunError(f"{name}: not JSON: {error}; check that the file is complete") from error
 
 

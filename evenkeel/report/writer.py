@@ -94,6 +94,7 @@ class RunWriter:
             self._tests.write(self.run)
         if self.directory is not None:
             runs.write_run(self.run, self.directory, durable=durable)
+            runs.saved_directories.add(self.directory)
 
     def mark_as_latest(self) -> None:
         """Delete the reports of the run that this one replaces, and point the link `latest` here. Raises `OSError`.

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from pathlib import Path
 
+from evenkeel.base.inputs.limits import MAX_OBJECTS
 from evenkeel.base.profile.environments import DeclaredSource
 from evenkeel.base.result.coverage import CoverageGap
 from evenkeel.kube.decode import Problem
@@ -192,9 +193,11 @@ def _all_objects(snapshot: Snapshot) -> Iterator[Object]:
 
 
 def assemble(name: str, parts: Sequence[Part]) -> Environment:
-    """Return the environment that consists of these parts."""
+    """Return the environment that consists of these parts. Raises `LimitError` if it has too many objects."""
     by_model: dict[type[Object], list[Object]] = defaultdict(list)
     objects, gaps = workload_gaps.without_repeats(obj for part in parts for obj in part.objects)
+    if len(objects) > MAX_OBJECTS.value:
+        raise MAX_OBJECTS.exceeded("the manifests together have more than")
     for obj in objects:
         by_model[type(obj)].append(obj)
     other_objects = by_model.pop(Object, [])

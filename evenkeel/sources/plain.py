@@ -13,8 +13,9 @@ import yaml
 from evenkeel.base.inputs import bounded_file
 from evenkeel.base.inputs.limits import MAX_MANIFESTS_MIB, MIB
 from evenkeel.base.result.coverage import CoverageGap
+from evenkeel.kube.decode import Problem
 from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
-from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES, check_length, yaml_problem
+from evenkeel.kube.snapshot.manifests import FILE_SUFFIXES, check_length, json_problem, yaml_problem
 from evenkeel.kube.validation.type_fields import is_mistaken_for_list, is_untyped_object
 from evenkeel.sources.model import Document, Location, Manifest, Rendered, SourceError
 from evenkeel.sources.repository import Repository
@@ -88,16 +89,21 @@ def parse_texts(repository: Repository, texts: Mapping[Path, str]) -> Rendered:
 def parse_text(repository: Repository, file: Path, text: str) -> Rendered:
     """Return the objects in the text of a file, like `read_file`."""
     rendered = Rendered(inputs={file})
+    if problem := json_problem(str(file), text):
+        rendered.gaps.append(_invalid(repository, file, problem))
+        return rendered
     for piece, first_line in split_documents(text, 1):
         try:
             for value, line in load_documents(piece, first_line):
                 rendered.documents += [Document(manifest, Location(file, line)) for manifest in manifests_in(value)]
         except yaml.YAMLError as error:
-            problem = yaml_problem(error, str(file), piece, first_line)
-            name = repository.label(file)
-            gap = CoverageGap(name=name, reason=problem.message, file=str(file), line=problem.line, invalid=True)
-            rendered.gaps.append(gap)
+            rendered.gaps.append(_invalid(repository, file, yaml_problem(error, str(file), piece, first_line)))
     return rendered
+
+
+def _invalid(repository: Repository, file: Path, problem: Problem) -> CoverageGap:
+    name = repository.label(file)
+    return CoverageGap(name=name, reason=problem.message, file=str(file), line=problem.line, invalid=True)
 
 
 def manifests_in(value: Any) -> Iterator[Manifest]:

@@ -107,6 +107,10 @@ def pytest_configure(config: pytest.Config) -> None:
         if early_addresses.EXPORTED_KEY not in config.stash:  # no plugin was loaded early enough for that
             early_addresses.export(config, config.getoption("evenkeel_policy"))
     config.addinivalue_line("markers", marker.HELP)
+    if any(config.getoption(name, None) for name in ("evenkeel", "evenkeel_allow_disruption", "evenkeel_run_dir")):
+        from evenkeel.report import private_parameters
+
+        private_parameters.register(config)
 
 
 @pytest.hookimpl(tryfirst=True)

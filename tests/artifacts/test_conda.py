@@ -23,6 +23,7 @@ def cache(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("EVENKEEL_CACHE", str(tmp_path))
 
 
+@pytest.mark.integration
 def test_package_with_a_wrong_checksum_is_rejected() -> None:
     if not conda.find_client():
         pytest.skip("micromamba, which fetches such programs, is not on PATH")

@@ -22,7 +22,7 @@ import msgspec
 
 from evenkeel.audit.fixing.model import FixError
 from evenkeel.audit.fixing.workspace import FileChange, read_if_present
-from evenkeel.base.inputs import work_tree
+from evenkeel.base.inputs import bounded_json, work_tree
 
 JOURNAL_NAME = ".evenkeel-fix"
 _TERMINATING_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT)
@@ -79,7 +79,7 @@ def find_killed_write(root: Path, *, clean_up: bool) -> KilledWrite | None:
         return None
     with _exclusively(root), _signals_deferred():
         try:
-            entries = msgspec.json.decode(read_if_present(root / JOURNAL_NAME) or b"", type=list[_Entry])
+            entries = bounded_json.decode(read_if_present(root / JOURNAL_NAME) or b"", list[_Entry])
         except msgspec.DecodeError:  # it was killed while it wrote the journal
             entries = []
         if not all(_is_own_file(root, root / entry.path) for entry in entries):

@@ -58,7 +58,10 @@ def check_images(images: Iterable[str]) -> dict[str, ImageAnswer]:
     names = sorted(set(images))
     pending = deque(names[:MAX_IMAGES])
     answers: dict[str, ImageAnswer] = {}
-    config = DockerConfig()
+    try:
+        config = DockerConfig()
+    except ValueError as error:
+        return dict.fromkeys(names, _unknown(str(error)))
     unreachable: set[str] = set()
 
     def work() -> None:

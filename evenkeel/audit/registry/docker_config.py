@@ -15,7 +15,7 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.audit.registry.references import registry_host
-from evenkeel.base.inputs import programs
+from evenkeel.base.inputs import bounded_json, programs
 
 HELPER_TIMEOUT_S = 15.0
 
@@ -38,13 +38,17 @@ class _HelperOutput(msgspec.Struct, rename="pascal"):
 
 
 class DockerConfig:
-    """The logins in $DOCKER_CONFIG or ~/.docker. A missing or invalid file has none. It is safe for threads."""
+    """The logins in $DOCKER_CONFIG or ~/.docker. A missing file has none. It is safe for threads."""
 
     def __init__(self) -> None:
+        """Raises `ValueError` if the file is invalid."""
         file = Path(os.environ.get("DOCKER_CONFIG") or Path.home() / ".docker") / "config.json"
         self._config = _Config()
-        with suppress(OSError, msgspec.DecodeError):
-            self._config = msgspec.json.decode(file.read_bytes(), type=_Config)
+        try:
+            with suppress(OSError):
+                self._config = bounded_json.decode(file.read_bytes().strip() or b"{}", _Config)
+        except msgspec.DecodeError as error:
+            raise ValueError(f"{file} is not valid ({error}); correct it") from error
         self._headers: dict[str, str] = {}
         self._lock = threading.Lock()
 

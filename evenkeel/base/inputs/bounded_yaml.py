@@ -6,6 +6,7 @@ Length and depth are checked before parsing, because tens of thousands of levels
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -13,7 +14,7 @@ from typing import Any
 
 import yaml
 
-from evenkeel.base.inputs import bounded_file
+from evenkeel.base.inputs import bounded_file, json_stream
 from evenkeel.base.inputs.limits import MAX_MANIFESTS_MIB, MAX_YAML_DOCUMENT_ENTRIES, MIB
 
 MAX_DEPTH = 200
@@ -33,6 +34,28 @@ JSON_LENGTH_FACTOR = 10
 
 class YamlLimitError(yaml.YAMLError):
     """A document exceeds a limit, which the message names."""
+
+
+class JsonError(yaml.MarkedYAMLError):
+    """A file that is named as JSON is not, although it may be YAML."""
+
+
+def require_json(name: str, text: str) -> None:
+    """Raise `yaml.YAMLError` if a file's name ends in .json, and its text is not one or several JSON values."""
+    if not name.lower().endswith(".json"):
+        return
+    check_json(text)
+    try:
+        for _ in json_stream.json_values(text):
+            pass
+    except json.JSONDecodeError as error:
+        mark = yaml.Mark(name, error.pos, error.lineno - 1, error.colno - 1, None, 0)
+        raise JsonError(problem=error.msg, problem_mark=mark) from None
+
+
+def language_of(error: yaml.YAMLError) -> str:
+    """Return "JSON" or "YAML"."""
+    return "JSON" if isinstance(error, JsonError) else "YAML"
 
 
 def count_entries(text: str) -> int:
@@ -146,16 +169,18 @@ def read_file(path: Path) -> str:
     if content is None:
         raise YamlLimitError(str(MAX_MANIFESTS_MIB.exceeded("the file is larger than")))
     try:
-        return bounded_file.decode(content)
+        text = bounded_file.decode(content)
     except UnicodeDecodeError as error:
         raise yaml.YAMLError(str(error)) from error
+    require_json(path.name, text)
+    return text
 
 
 def format_error(path: Path, error: yaml.YAMLError) -> str:
     """Return a YAML error as a message of the form `FILE:LINE: broken YAML: …`."""
     mark = getattr(error, "problem_mark", None)
     place = f"{path}:{mark.line + 1}" if mark else str(path)
-    return f"{place}: broken YAML: {describe_error(error)}"
+    return f"{place}: broken {language_of(error)}: {describe_error(error)}"
 
 
 def describe_error(error: yaml.YAMLError) -> str:

@@ -11,7 +11,6 @@ from typing import Annotated, Literal, Self, get_args
 from msgspec import Meta, Struct
 from msgspec.structs import replace
 
-from evenkeel.base.confidentiality import redact
 from evenkeel.base.profile import stock
 from evenkeel.base.profile.addresses import SERVICE, TEMPLATE, services_in
 from evenkeel.base.profile.behavior import Behavior
@@ -242,11 +241,6 @@ class Probe(Server, frozen=True):
             return 200, 299
         bounds = re.fullmatch(r"(\d+)(?:-(\d+))?", str(self.expect_status))
         return (int(bounds[1]), int(bounds[2] or bounds[1])) if bounds else (0, 0)
-
-    def redacted(self) -> Self:
-        """Return the probe as a report may show it: also without query, body and expected text."""
-        hidden = {key: redact.HIDDEN for key in ("body", "expect_text") if getattr(self, key)}
-        return replace(super().redacted(), path=self.path.partition("?")[0], **hidden)
 
 
 class Corroboration(Section, frozen=True):

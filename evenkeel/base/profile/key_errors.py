@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping
 from typing import Annotated, Any, NamedTuple, get_args, get_origin
 
 import msgspec
 
+from evenkeel.base.confidentiality import policy_values
 from evenkeel.base.profile.section import Section
 from evenkeel.base.wording import did_you_mean
 
-_MAY_HOLD_SECRETS = ("prometheus", "grafana", "traffic", "probes", "environments", "addresses")
+_WORD = re.compile(r"[\w./*%+-]*")  # unlike a command or a URL, which may be at the wrong key
 _EXPECTED = {
     "report_only": "expected the sources of an environment; to only report one, declare it with `gate: false`",
     "cloud": "expected aws, gcp, azure or none",
@@ -70,11 +72,12 @@ def _join(key: str, name: object) -> str:
 
 def _describe(error: msgspec.ValidationError, key: str, value: Any) -> str:
     message = str(error).replace("`", "").partition(" - at ")[0].partition(", got ")[0]
+    message = re.sub(r"^Invalid enum value .*", "Invalid enum value", message, flags=re.DOTALL)
     message = message[0].lower() + message[1:]
     if not (key == "nodes.power" and isinstance(value, dict)):  # its own message names the keys that don't fit together
         message = _EXPECTED.get(key.rpartition(".")[2], message)
     if key.rpartition(".")[2] in _DURATIONS or (isinstance(value, str) and key.endswith("_s")):
         message = _EXPECTED_DURATION
     message = _EXPECTED_ADDRESS if key.startswith("addresses.") else message
-    is_quotable = key.partition(".")[0] not in _MAY_HOLD_SECRETS and not isinstance(value, dict | list)
+    is_quotable = policy_values.is_public(key) and _WORD.fullmatch(str(value))
     return f"{key}: {message}".removeprefix(": ") + (f", got {value!r}" if is_quotable else "")

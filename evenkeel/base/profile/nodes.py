@@ -35,6 +35,10 @@ class Power(Section, frozen=True):
         if any(commands) and self.cloud != "none":
             raise ValueError("nodes.power has both `cloud` and commands: remove switch_off, switch_on and state")
 
+    def __repr__(self) -> str:
+        """Tracebacks show arguments, and a command may hold a password."""
+        return f"Power(cloud={self.cloud!r})"
+
 
 class Nodes(Section, frozen=True):
     """How to run commands on nodes and control their power. Omitted settings are detected."""
@@ -48,3 +52,7 @@ class Nodes(Section, frozen=True):
     ssh: str = ""
     """The command prefix that runs a command as root on a node, such as: ssh admin@{address} sudo"""
     power: Power = Power()
+
+    def __repr__(self) -> str:
+        """Tracebacks show arguments, and a command may hold a password."""
+        return f"Nodes(shell={self.shell!r}, power={self.power!r})"

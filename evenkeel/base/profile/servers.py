@@ -76,10 +76,6 @@ class Server(Section, frozen=True):
         """Return the same settings for another URL, or unchanged if `url` is empty."""
         return replace(self, url=url or self.url)
 
-    def redacted(self) -> Self:
-        """Return the settings as a report may show them: without header values and the URL's credentials."""
-        return replace(self, url=redact.address(self.url), headers=dict.fromkeys(self.headers, redact.HIDDEN))
-
 
 class MonitoringServer(Server, frozen=True):
     """How to connect to Prometheus or Grafana."""

@@ -142,7 +142,7 @@ class Profile(Struct, kw_only=True, frozen=True):
 
     name: str = ""
     policy: Annotated[str, Meta(description="the user's file; empty: the default", examples=["evenkeel.yaml"])] = ""
-    values: Annotated[dict[str, Any], Meta(description="the thresholds and scope, as nested objects")] = {}
+    values: Annotated[dict[str, Any], Meta(description="the keys of the policy; a private value is `(hidden)`")] = {}
 
 
 class Waiver(Struct, kw_only=True, frozen=True):

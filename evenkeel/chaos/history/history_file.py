@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from evenkeel.base import progress
 from evenkeel.base.confidentiality import private_files
-from evenkeel.base.inputs import bounded_file
+from evenkeel.base.inputs import bounded_file, bounded_json
 from evenkeel.base.inputs.limits import MIB
 from evenkeel.chaos.history import migrations
 from evenkeel.chaos.history.calls import without_message
@@ -67,11 +67,12 @@ def load(path: Path, section: Any = Any) -> History:
     Raises `HistoryError` if the file is missing or damaged.
     """
     try:
-        history = msgspec.convert(migrations.current(_unpacked(path)), History, str_keys=True)
+        bounded_json.check_depth(content := _unpacked(path))
+        history = msgspec.convert(migrations.current(content), History, str_keys=True)
         return replace(history, section=msgspec.convert(history.section, section, str_keys=True))
     except msgspec.ValidationError as error:
         raise HistoryError(f"{path} has another format ({error}); use the Evenkeel that wrote it") from error
-    except (gzip.BadGzipFile, EOFError, zlib.error, ValueError, RecursionError) as error:
+    except (gzip.BadGzipFile, EOFError, zlib.error, ValueError, msgspec.DecodeError) as error:
         raise HistoryError(f"{path} is truncated or damaged ({error}); copy it again") from error
     except OSError as error:
         raise HistoryError(f"{path} can't be read: {error.strerror or error}") from error

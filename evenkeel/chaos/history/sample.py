@@ -17,6 +17,7 @@ from pathlib import Path
 import msgspec
 
 from evenkeel.base.confidentiality import private_files
+from evenkeel.base.inputs import bounded_json
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.clock import since_boot_s
 from evenkeel.chaos.history.calls import Call
@@ -195,7 +196,7 @@ def read(path: Path) -> ProbeRecording:
     data = path.read_bytes()
     line, _, rest = data[: data.rfind(b"\n") + 1].partition(b"\n")
     try:
-        header = msgspec.json.decode(line, type=Header)
+        header = bounded_json.decode(line, Header)
     except msgspec.MsgspecError as error:
         raise SamplesError(
             f"{path}: the first line is not a samples header ({error}); use a file that a prober has written"
@@ -210,10 +211,11 @@ def read(path: Path) -> ProbeRecording:
     suspended_s = None
     try:
         if end:
-            end_marker = msgspec.json.decode(end, type=_EndMarker)
+            end_marker = bounded_json.decode(end, _EndMarker)
             if end_marker.checksum != zlib.crc32(line + b"\n" + records):
                 raise ValueError("the checksum at the end of the file does not match its content")
             suspended_s = end_marker.suspended_s
+        bounded_json.check_depth(records)
         samples = by_probe(_sample_decoder.decode_lines(records), header.probes)
     except (msgspec.MsgspecError, KeyError, ValueError) as error:
         raise SamplesError(f"{path}: samples were changed after the prober had written them ({error})") from error
@@ -230,14 +232,14 @@ def stream(path: Path) -> Iterator[Sample]:
     with path.open("rb") as file:
         checksum = zlib.crc32(header := file.readline())
         try:
-            names = {probe.name for probe in msgspec.json.decode(header, type=Header).probes}
+            names = {probe.name for probe in bounded_json.decode(header, Header).probes}
             for line in file:
                 if line.startswith(b"{"):
-                    if msgspec.json.decode(line, type=_EndMarker).checksum == checksum:
+                    if bounded_json.decode(line, _EndMarker).checksum == checksum:
                         return
                     break
                 checksum = zlib.crc32(line, checksum)
-                if (sample := _sample_decoder.decode(line)).name not in names:
+                if (sample := bounded_json.decode(line, Sample)).name not in names:
                     break
                 yield sample
         except msgspec.MsgspecError:

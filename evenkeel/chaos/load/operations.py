@@ -7,6 +7,7 @@ from pathlib import Path
 
 import msgspec
 
+from evenkeel.base.inputs import bounded_json
 from evenkeel.chaos.history.writes import DUPLICATED, LOST, anomalies
 
 
@@ -33,7 +34,7 @@ def read(ledger: Path) -> list[Operation]:
     lines = ledger.read_bytes().splitlines() if ledger.exists() else []
     for number, line in enumerate(lines, 1):
         try:
-            operations.append(msgspec.json.decode(line, type=Operation))
+            operations.append(bounded_json.decode(line, Operation))
         except msgspec.MsgspecError as error:
             if number < len(lines):
                 raise LedgerError(f"{ledger}: line {number} of {len(lines)} can't be read: {error}") from error

@@ -25,6 +25,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
+from evenkeel.base.inputs import bounded_json
 from evenkeel.chaos.safety import workers
 from evenkeel.chaos.safety.journal_versions import VERSION, migrated
 from evenkeel.chaos.safety.process import Process
@@ -142,6 +143,7 @@ class Journal:
             content = self._read()
         for text in content.splitlines():
             with contextlib.suppress(msgspec.MsgspecError):  # empty, or cut off by a crash
+                bounded_json.check_depth(text)
                 lines.append(_decoder.decode(text))
         version = next((line.version for line in lines if isinstance(line, Version)), 0)
         return [

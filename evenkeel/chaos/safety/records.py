@@ -14,6 +14,7 @@ from typing import Annotated, Any
 import msgspec
 from msgspec.structs import replace
 
+from evenkeel.base.inputs import bounded_json
 from evenkeel.chaos.safety import run_namespace
 from evenkeel.chaos.safety.journal_versions import VERSION
 from evenkeel.chaos.safety.preflight import Permission
@@ -93,8 +94,8 @@ def namespaces(rest: Rest) -> list[str]:
 
 def _decode(data: bytes, namespace: str) -> Record:
     try:
-        record = msgspec.json.decode(data, type=Record)
-    except msgspec.MsgspecError, RecursionError, UnicodeError:
+        record = bounded_json.decode(data, Record)
+    except msgspec.DecodeError:
         record = None
     if record is None or record.version != VERSION or record.home not in (namespace, run_namespace.NAMESPACE):
         text = f"what Secret {namespace}/{SECRET_NAME} holds in a form that this release can't read"

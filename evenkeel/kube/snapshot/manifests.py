@@ -16,7 +16,7 @@ from evenkeel.base.inputs.limits import MAX_MANIFESTS_MIB, MAX_OBJECTS, MAX_YAML
 from evenkeel.kube import decode, unstructured
 from evenkeel.kube.decode import Problem
 from evenkeel.kube.kinds import by_api, by_key, by_model, key
-from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
+from evenkeel.kube.kubernetes_yaml import load_documents, may_spell_type_keys, split_documents
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.snapshot import (
     admission_policies,
@@ -110,7 +110,10 @@ class Reader:
                 self.problems.append(yaml_problem(error, name, text, first))
                 return
             except msgspec.DecodeError, RecursionError:
-                pass  # several documents, or no JSON: YAML is a superset and its errors have a line
+                pass  # several documents, or no JSON
+        if problem := json_problem(name, text):
+            self.problems.append(problem)
+            return
         for piece, line in split_documents(text, first):
             try:
                 for raw, start_line in load_documents(piece, line):
@@ -186,6 +189,15 @@ def _manifest_files(path: Path) -> Iterator[Path]:
                     yield file
 
 
+def json_problem(file: str, text: str) -> Problem | None:
+    """Return the problem of a .json file that is not JSON, unless it holds no object, as a tool's settings don't."""
+    try:
+        bounded_yaml.require_json(file, text)
+    except yaml.YAMLError as error:
+        return yaml_problem(error, file, "", 1) if may_spell_type_keys(text) else None
+    return None
+
+
 def yaml_problem(error: yaml.YAMLError, file: str, text: str, first: int) -> Problem:
     """Return the problem for a YAML error in `text`, which starts at line `first` of `file`."""
     if isinstance(error, bounded_yaml.YamlLimitError):
@@ -194,7 +206,11 @@ def yaml_problem(error: yaml.YAMLError, file: str, text: str, first: int) -> Pro
     message = bounded_yaml.describe_error(error).splitlines()[0]
     if "{{" in text:
         message += " (a Helm template? render it first: helm template …)"
-    return Problem(file=file, line=mark.line + first if mark else first, message=f"broken YAML: {message}")
+    return Problem(
+        file=file,
+        line=mark.line + first if mark else first,
+        message=f"broken {bounded_yaml.language_of(error)}: {message}",
+    )
 
 
 def read(paths: Iterable[str | Path], stdin: BinaryIO | None = None, root: Path | None = None) -> Snapshot:
@@ -222,6 +238,7 @@ def read(paths: Iterable[str | Path], stdin: BinaryIO | None = None, root: Path 
         batches = list(_batches(texts))
         if len(batches) == 1:
             reader.add_texts(batches[0])
+            reader.check_object_limit()
         for packed in processes.parallel_map(_pack, batches) if len(batches) > 1 else ():
             _unpack(reader, packed)
             reader.check_object_limit()

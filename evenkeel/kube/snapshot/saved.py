@@ -15,7 +15,7 @@ from typing import Any, Literal
 import msgspec
 
 from evenkeel.base.confidentiality import own_files, redact
-from evenkeel.base.inputs import bounded_file
+from evenkeel.base.inputs import bounded_file, bounded_json
 from evenkeel.base.inputs.limits import MAX_OBJECTS, MAX_SNAPSHOT_MIB, MIB
 from evenkeel.base.result.dependencies import DependencyGraph
 from evenkeel.kube import decode, unstructured
@@ -146,8 +146,8 @@ def load(path: Path) -> Snapshot:
     """
     content = _read_decompressed(path)
     try:
-        saved = msgspec.json.decode(content, type=SnapshotFile)
-    except (msgspec.DecodeError, RecursionError) as error:
+        saved = bounded_json.decode(content, SnapshotFile)
+    except msgspec.DecodeError as error:
         raise SnapshotFileError(f"{path}: not a snapshot made by `evenkeel cluster snapshot`: {error}") from error
     if saved.schema not in (SCHEMA, NAMESPACE_SCHEMA):
         raise SnapshotFileError(

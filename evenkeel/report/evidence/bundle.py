@@ -14,7 +14,7 @@ from pathlib import Path, PurePosixPath
 from msgspec import Struct
 
 from evenkeel.base.inputs.limits import MAX_UNPACKED_BUNDLE_MIB, MIB
-from evenkeel.base.result.model import Run, decode
+from evenkeel.base.result.model import Run
 from evenkeel.report import runs
 from evenkeel.report.evidence import page, signature
 from evenkeel.report.evidence.signature import EvidenceError as EvidenceError
@@ -58,8 +58,7 @@ def create(files: Sequence[Path], key: Path, *, by: str = "", now: str) -> bytes
     entries: dict[str, bytes] = {}
     included_runs: list[Run] = []
     for file in files:
-        content = runs.read_file(file)
-        run = runs.decode_run(content, file, Run)
+        run, content = runs.decode_for_sharing(runs.read_file(file), file)
         name = f"runs/{_safe_filename(run.id)}"
         if f"{name}/{runs.RUN_FILE}" in entries:
             raise EvidenceError(f"{file}: the run {run.id} was named twice; name each run once")
@@ -105,6 +104,8 @@ def verify(file: Path, signers: Path | None = None) -> VerifiedBundle:
     try:
         with zipfile.ZipFile(file) as archive:
             return _verify_archive(archive, signers)
+    except runs.NoRunError as error:
+        raise EvidenceError(f"{file}: {error}") from error
     except OSError as error:
         raise EvidenceError(f"{file}: {error.strerror or error}") from error
     except (zipfile.BadZipFile, NotImplementedError, RuntimeError, EOFError) as error:
@@ -137,5 +138,6 @@ def _verify_archive(archive: zipfile.ZipFile, signers: Path | None) -> VerifiedB
         with archive.open(name) as content:
             if hashlib.file_digest(content, "sha256").hexdigest() != digest:  # type: ignore[call-overload]
                 raise EvidenceError(f"{name} was changed after the bundle was signed; do not trust the bundle")
-    ids = [decode(archive.read(name)).id for name in checksums if PurePosixPath(name).name == runs.RUN_FILE]
+    run_files = [name for name in checksums if PurePosixPath(name).name == runs.RUN_FILE]
+    ids = [runs.decode_run(archive.read(name), name, Run).id for name in run_files]
     return VerifiedBundle(signer=signer, file_count=len(checksums), runs=ids)

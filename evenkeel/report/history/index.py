@@ -14,10 +14,10 @@ from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from msgspec import DecodeError, json, msgpack
+from msgspec import DecodeError, msgpack
 
 from evenkeel.base.confidentiality import private_files
-from evenkeel.base.inputs import work_tree
+from evenkeel.base.inputs import bounded_json, work_tree
 from evenkeel.base.result.model import Run
 from evenkeel.report import points
 from evenkeel.report.history.stores import Store
@@ -106,7 +106,7 @@ def _start_of_damaged_run(file: str, content: bytes) -> str:
     path = Path(file)
     if path.name != RUN_FILE and b"evenkeel.run/" not in content:
         with suppress(DecodeError):
-            json.decode(content)
+            bounded_json.decode(content, object)
             return ""
     times = [match.decode() for match in re.findall(rb'"started":\s*"([-0-9T:.]+Z)"', content)[:1]]
     if is_run_directory(path.parent):

@@ -12,9 +12,9 @@ from typing import Any
 import msgspec
 import yaml
 
+from evenkeel.base.inputs.json_stream import JsonValue, json_values, without_logs
 from evenkeel.kube import decode, unstructured
 from evenkeel.kube.decode import Problem
-from evenkeel.kube.json_stream import JsonValue, json_values, without_logs
 from evenkeel.kube.kinds import ALL_KINDS, by_api
 from evenkeel.kube.kubernetes_yaml import load_documents, split_documents
 from evenkeel.kube.objects.base import Kind, Object
@@ -64,6 +64,7 @@ class Listing:
     objects: list[Object] = field(default_factory=list)
     problems: list[Problem] = field(default_factory=list)
     newest: str = ""
+    is_broken_json: bool = False
 
 
 def parse(text: str, file: str, path: Path) -> list[Listing]:
@@ -71,7 +72,7 @@ def parse(text: str, file: str, path: Path) -> list[Listing]:
     if command := _KUBECTL_COMMAND.match(text):  # copied from a terminal together with its output
         text = "\n" * command[0].count("\n") + text[command.end() :]
     text = without_logs(text)
-    if _JSON_START.match(text):
+    if file.lower().endswith(".json") or _JSON_START.match(text):
         listings = list(_json_listings(_BARE_REDACTED_JSON.sub(f'"{REDACTED}"', text), file, path))
     else:
         pieces = split_documents(text.replace(REDACTED, _PLAIN_REDACTED))
@@ -86,7 +87,9 @@ def _json_listings(text: str, file: str, path: Path) -> Iterator[Listing]:
         for document in json_values(text):
             yield _listing(document.value, document.line, _json_item_lines(text, document), file, path)
     except json.JSONDecodeError as error:
-        yield _broken(Problem(file=file, line=error.lineno, message=f"broken JSON: {error.msg}"), path)
+        listing = _broken(Problem(file=file, line=error.lineno, message=f"broken JSON: {error.msg}"), path)
+        listing.is_broken_json = True
+        yield listing
 
 
 def _json_item_lines(text: str, document: JsonValue) -> list[int]:

@@ -49,6 +49,7 @@ def read_dump(paths: Sequence[Path], stdin_text: str | None = None) -> Snapshot 
 
     Raises:
         LimitError: A file is too large, or there are too many objects.
+        OSError: Invalid JSON hides whether they are a dump.
     """
     files = detection.find_dump(paths, stdin_text)
     name = ", ".join([*map(str, paths), *([STDIN_NAME] if stdin_text else [])])
@@ -66,6 +67,9 @@ def read_files(files: detection.DumpFiles, stdin_text: str | None, name: str) ->
         pods = [pod for pod in objects.get(Pod, ()) if isinstance(pod, Pod) and pod.spec.node_name]
         has_lists = any(listing.is_list and listing.objects for listing in listings)
         if not pods or not (len(pods) > 1 or has_lists or Node in objects):
+            # As manifests, the same text would be read as YAML, and without the state of its pods.
+            if broken := next((listing for listing in listings if listing.is_broken_json), None):
+                raise OSError(f"{broken.problems[0]}; correct the dump, or make it again")
             return None
         return _snapshot(name, files, listings, objects, problems)
 

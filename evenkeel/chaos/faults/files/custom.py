@@ -78,6 +78,7 @@ def read(path: Path) -> tuple[Experiment, Fault]:
     """
     try:
         document = bounded_yaml.load_file(path)
+        _refuse_kubernetes_object(document)
         activities.validate(document)
         if not experiment_file.calls_builtin_fault(document):
             experiment = Experiment(name=path.stem, title=str(document["title"]), fault=FAULT_ID, variant="file")
@@ -102,6 +103,14 @@ def read(path: Path) -> tuple[Experiment, Fault]:
             f"evaluate; {advice}, or remove your changes"
         )
     return experiment, fault
+
+
+def _refuse_kubernetes_object(document: object) -> None:
+    if isinstance(document, dict) and document.keys() >= {"apiVersion", "kind"}:
+        raise ValueError(
+            f"it is a Kubernetes object ({document['kind']} of {document['apiVersion']}); name a built-in fault, "
+            "or apply the object with `evenkeel prove --during`"
+        )
 
 
 class Custom(Fault):

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import shlex
 import subprocess
 import tempfile
 from collections.abc import Mapping, Sequence
 
-from evenkeel.base.confidentiality import redact
+from evenkeel.base.confidentiality import free_text, redact
 from evenkeel.kube.clusters.cluster import ClusterError, CommandResult
 
 
@@ -41,12 +42,32 @@ def run(
             )
             errors.seek(0)
             return CommandResult(returncode=result.returncode, stdout=result.stdout, stderr=errors.read())
-    except subprocess.TimeoutExpired as error:
-        raise ClusterError(f"timed out after {timeout_s:g} s waiting for {name}") from error
+    except subprocess.TimeoutExpired:  # its message has the whole command
+        raise ClusterError(f"timed out after {timeout_s:g} s waiting for {name}") from None
     except OSError as error:
         raise ClusterError(
             f"{name} can't be started: {error.strerror}; check that {argv[0]} is installed and on PATH"
         ) from error
+
+
+def expand(command: str, key: str, **placeholders: str) -> list[str]:
+    """Return the arguments of the command at the policy's `key`. Raises `ClusterError`, which quotes none of them."""
+    try:
+        argv = [argument.format(**placeholders) for argument in shlex.split(command)]
+    except ValueError, LookupError, AttributeError:
+        raise ClusterError(
+            f"a command in {key} has an open quote or an unknown placeholder; write a brace as {{{{ or }}}}"
+        ) from None
+    if not argv or "=" in argv[0] or " " in argv[0].rpartition("/")[2]:
+        raise ClusterError(f"a command in {key} must begin with a program; put `env` before any NAME=VALUE")
+    return argv
+
+
+def private_output(text: str, program_name: str) -> str:
+    """Return what may be shown of the output of a command from the policy, which can repeat a password in it."""
+    if free_text.is_quoted() or not text.strip():
+        return last_line(text)
+    return free_text.keep(text, f"Output of {program_name}")
 
 
 def checked_output(result: CommandResult, description: str) -> str:

@@ -14,11 +14,14 @@ import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from evenkeel.kube.clusters.cluster import ClusterError, CommandResult, ProviderNode
 from evenkeel.kube.clusters.nodes import program
 from evenkeel.kube.clusters.nodes.shells.shell import Shell, wrap_for_stdin
 
 SSH_ERROR_EXIT_CODE = 255  # the exit code of ssh when it cannot connect or log in
+MIN_SECRET_LENGTH = 5  # so that the errors of `sudo` on the node stay readable
 OPTIONS = ("-T", "-oBatchMode=yes", "-oConnectTimeout=5")
 MAX_CONTROL_PATH = 103 - 17  # bytes of a socket's path on macOS, whose $TMPDIR is long, less the suffix that ssh adds
 MULTIPLEXING_OPTIONS = (
@@ -39,10 +42,11 @@ class Ssh(Shell):
     needs_network = True
 
     def __init__(self, command: str) -> None:
-        self._argv = shlex.split(command)
+        self._command = command
 
     def run(self, node: ProviderNode, script: str, timeout_s: float = 30.0) -> CommandResult:
-        argv = [argument.format(name=node.name, address=node.address) for argument in self._argv]
+        argv = program.expand(self._command, "nodes.ssh", name=node.name, address=node.address)
+        arguments = [each for each in argv[1:] if len(each) >= MIN_SECRET_LENGTH and each in self._command]
         for position, argument in enumerate(argv, 1):
             if argument.rpartition("/")[2] == "ssh":  # perhaps behind `sudo` or `ip netns exec`
                 argv[position:position] = [*OPTIONS, *_multiplexing_options(argv)]
@@ -50,9 +54,11 @@ class Ssh(Shell):
         result = program.run([*argv, "sh", "-s"], timeout_s, wrap_for_stdin(script))
         if result.returncode == SSH_ERROR_EXIT_CODE:
             raise ClusterError(
-                f"node {node.name} can't be reached by SSH: {program.last_line(result.stderr)}; "
+                f"node {node.name} can't be reached by SSH: {program.private_output(result.stderr, argv[0])}; "
                 "check the SSH settings in the policy"
             )
+        if any(argument in result.stderr for argument in arguments):  # a wrapper of ssh has printed its command line
+            return replace(result, stderr=program.private_output(result.stderr, argv[0]))
         return result
 
 

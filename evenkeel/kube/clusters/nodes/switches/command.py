@@ -6,11 +6,10 @@ That program finds its credentials as usual. This module neither reads nor write
 from __future__ import annotations
 
 import re
-import shlex
 from collections.abc import Callable, Sequence
 
 from evenkeel.base.profile import Power
-from evenkeel.kube.clusters.cluster import ClusterError, ProviderNode
+from evenkeel.kube.clusters.cluster import ClusterError, CommandResult, ProviderNode
 from evenkeel.kube.clusters.nodes import program
 from evenkeel.kube.clusters.nodes.switches.instance import InstanceSwitch, Operation, describe_instance, finished
 from evenkeel.kube.clusters.nodes.switches.instance_state import InstanceState, parse
@@ -40,7 +39,7 @@ class CommandSwitch(InstanceSwitch):
         result = program.run(argv, COMMAND_TIMEOUT_S)
         state = parse(result, node.provider_id)
         if state is None:
-            raise ClusterError(f"{argv[0]} ({node.name}): {program.last_line(result.stderr or result.stdout)}")
+            raise _failure(argv[0], node, result)
         return state
 
     def _send_stop(self, node: ProviderNode) -> Operation:
@@ -59,8 +58,13 @@ class CommandSwitch(InstanceSwitch):
 
 def _run(command: str, node: ProviderNode) -> Operation:
     argv = expand_command(command, node)
-    program.checked_output(program.run(argv, COMMAND_TIMEOUT_S), f"{argv[0]} ({node.name})")
+    if (result := program.run(argv, COMMAND_TIMEOUT_S)).returncode:
+        raise _failure(argv[0], node, result)
     return finished
+
+
+def _failure(name: str, node: ProviderNode, result: CommandResult) -> ClusterError:
+    return ClusterError(f"{name} ({node.name}): {program.private_output(result.stderr or result.stdout, name)}")
 
 
 def expand_command(command: str, node: ProviderNode) -> list[str]:
@@ -80,9 +84,7 @@ def expand_command(command: str, node: ProviderNode) -> list[str]:
             "in the policy with `nodes: {power: {cloud: azure}}`"
         )
     path = node.provider_id.partition("://")[2]
-    return [
-        argument.format(
-            name=node.name, address=node.address, zone=node.zone, path=path, id=re.split(r"[/.]", node.provider_id)[-1]
-        )
-        for argument in shlex.split(command)
-    ]
+    instance = re.split(r"[/.]", node.provider_id)[-1]
+    return program.expand(
+        command, "nodes.power", name=node.name, address=node.address, zone=node.zone, path=path, id=instance
+    )

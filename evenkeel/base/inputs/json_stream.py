@@ -50,13 +50,17 @@ def without_logs(text: str) -> str:
     return _KUBECTL_MESSAGE.sub("", text) if has_messages else text
 
 
+def _refuse_constant(name: str) -> None:
+    raise ValueError(f"JSON has no {name}")
+
+
 def json_values(text: str) -> Iterator[JsonValue]:
     """Yield the values in the text.
 
     Raises:
         json.JSONDecodeError: The rest of the text is not JSON.
     """
-    decoder = json.JSONDecoder()
+    decoder = json.JSONDecoder(parse_constant=_refuse_constant)
     line = 1
     start = end = 0
     while match := _VALUE_START.search(text, end):

@@ -1,0 +1,77 @@
+"""A pytest plugin that treats the parameters of the user's tests as free text, in their names and their failures."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Generator, Mapping
+from enum import Enum
+from numbers import Number
+from traceback import format_exception_only
+
+import pytest
+
+from evenkeel.base.confidentiality import free_text
+from evenkeel.report import failed_tests
+
+_OUTPUT = ("Captured std", "Captured log")
+
+
+def register(config: pytest.Config) -> None:
+    """Register the plugin, once."""
+    if not config.pluginmanager.has_plugin(__name__):
+        config.pluginmanager.register(_PrivateParameters(), __name__)
+
+
+class _PrivateParameters:
+    def __init__(self) -> None:
+        self._positions: Counter[str] = Counter()  # by argument, in the test that is being collected
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_generate_tests(self) -> Generator[None, object, object]:
+        self._positions.clear()
+        return (yield)
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_make_parametrize_id(self, val: object, argname: str) -> str | None:
+        """Name a text by its argument and position, as pytest names an object, unless the user gave it an id.
+
+        Unlike a digest, that name reveals nothing, and stays the same when a password or an address changes.
+        """
+        position = self._positions[argname]
+        self._positions[argname] += 1
+        return f"{argname}{position}" if isinstance(val, str | bytes | re.Pattern) and _may_be_secret(val) else None
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_makereport(
+        self, item: pytest.Item, call: pytest.CallInfo[None]
+    ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+        """Move the traceback and the output of a test to the private file, because they can repeat its parameters."""
+        report = yield
+        parameters = item.callspec.params if hasattr(item, "callspec") else {}
+        if free_text.is_quoted() or failed_tests.is_built_in(item) or not _may_be_secret(parameters):
+            return report
+        report.sections = [
+            (title, free_text.keep(text, f"{title} of {item.name}") if title.startswith(_OUTPUT) else text)
+            for title, text in report.sections
+        ]
+        if call.excinfo is None:
+            return report
+        if report.skipped and isinstance(report.longrepr, tuple):
+            file, line, reason = report.longrepr
+            report.longrepr = (file, line, free_text.keep(reason, f"Why {item.name} was skipped"))
+        elif not failed_tests.is_from_evenkeel(call.excinfo.value):
+            cause, _ = failed_tests.describe_error(call.excinfo.value, item.path)
+            where = free_text.keep(report.longreprtext, f"Traceback of {item.name}")
+            report.longrepr = f"{cause}\nThe traceback shows the test's parameters: {where}"
+        else:
+            report.longrepr = "".join(format_exception_only(call.excinfo.value)).rstrip()
+        return report
+
+
+def _may_be_secret(value: object) -> bool:
+    if isinstance(value, Mapping):
+        return any(map(_may_be_secret, value.values()))
+    if isinstance(value, list | tuple):
+        return any(map(_may_be_secret, value))
+    return not (value is None or isinstance(value, Number | Enum))
