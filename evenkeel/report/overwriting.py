@@ -63,6 +63,7 @@ _OBSERVATION = (
     _output("probe-pods.samples.jsonl", rb'\A\{"format":"evenkeel\.samples/|\A\Z'),
     Output("observation.history.json.gz", MEASUREMENTS),
 )
+_RAW_RECORDS = (Output("*.samples", MEASUREMENTS), Output("loads/evenkeel-load-*/*", MEASUREMENTS))
 
 
 def check(directory: Path, outputs: Iterable[Output] = (*_OF_EVERY_RUN, *_OBSERVATION)) -> None:
@@ -84,7 +85,7 @@ def remove(directory: Path, outputs: Iterable[Output]) -> None:
 
 def files_beside(run: Run, directory: Path) -> list[str]:
     """Return the names of the run's reports, measurements and generated tests. The user's own files are left out."""
-    outputs = (output for output in (*_OF_EVERY_RUN, *_ON_REQUEST, *_OBSERVATION) if output is not RUN)
+    outputs = (each for each in (*_OF_EVERY_RUN, *_ON_REQUEST, *_OBSERVATION, *_RAW_RECORDS) if each is not RUN)
     reports = (file for output in outputs for file in directory.glob(output.name) if output.signature.matches(file))
     names = [file.relative_to(directory).as_posix() for file in reports]
     return sorted({*names, *runs.sample_files(run, directory), *GeneratedTests(directory, None).unedited(run)})

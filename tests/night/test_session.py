@@ -126,10 +126,11 @@ def test_naming_the_reference_application_starts_no_night(start):
     assert (done.returncode, "leave out --app" in done.stderr) == (4, True)
 
 
-def test_a_credential_among_the_parameters_of_a_test_is_in_no_report(start, tmp_path):
+def test_a_credential_among_the_parameters_of_a_test_is_on_no_terminal_and_in_no_report(start, tmp_path):
     (tmp_path / "test_own.py").write_text(
         "import pytest\n@pytest.mark.parametrize('url', ['postgres://me:hunter' + '2@db/shop'])\ndef test_db(url): pass"
     )
-    start("pytest", "--evenkeel", "-k", "test_db", "--run-dir=out")
-    assert runs.read_run(tmp_path / "out" / runs.RUN_FILE).passed_tests == ["test_own.py::test_db[postgres://db/shop]"]
+    done = start("evenkeel", "run", "--policy=evenkeel.yaml", "--namespace=shop", "--scenario=rollout", "--run-dir=out")
+    assert ("test_db[url0]" in done.stdout, "hunter2" in done.stdout + done.stderr) == (True, False), done.stderr
+    assert runs.read_run(tmp_path / "out" / runs.RUN_FILE).passed_tests == ["test_own.py::test_db[url0]"]
     assert [file for file in (tmp_path / "out").rglob("*") if file.is_file() and b"hunter2" in file.read_bytes()] == []

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import signal
 import subprocess
+import sys
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -19,6 +20,7 @@ from evenkeel.report.history.stores import StoreError
 from tests.cli.scheduled.bucket import Bucket, serving
 from tests.cli.scheduled.test_adverse_conditions import ROOT, TIMEOUT_S, command
 from tests.report.example_run import example
+from tests.report.test_no_secret_leaks import MANIFEST
 
 pytestmark = pytest.mark.integration
 
@@ -115,3 +117,21 @@ def test_private_text_is_not_uploaded_even_from_within_a_run(
     assert name in free_text.keep("mysql -phunter2", "a log")
     upload.upload_runs(STORE_URL, tmp_path)
     assert {path.partition("?")[0] for path in bucket.objects} == {f"/reports/nights/{name}/run.json"}
+
+
+@pytest.mark.parametrize("start", ["evenkeel audit", "pytest --evenkeel -q --manifests"])
+def test_each_run_in_a_directory_of_the_user_is_uploaded_under_its_id_without_their_files(
+    start: str, bucket: Bucket, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("EVENKEEL_RUNS", str(tmp_path / "runs"))
+    monkeypatch.setenv("EVENKEEL_STORE", STORE_URL)
+    (tmp_path / "shop.yaml").write_text(MANIFEST)
+    argv = [sys.executable, "-m", *start.split(), "shop.yaml", "--controls=APP-01", "--run-dir=."]
+    for _ in range(2):
+        subprocess.run(argv, cwd=tmp_path, capture_output=True, check=False)
+        folder = f"/reports/nights/{runs.read_run(tmp_path / runs.RUN_FILE).id}"
+        uploaded = {path.partition("?")[0]: content for path, content in bucket.objects.items()}
+        for name in ("run.json", "report.html"):
+            assert uploaded[f"{folder}/{name}"] == (tmp_path / name).read_bytes()
+        assert f"{folder}/shop.yaml" not in uploaded
+    assert sum(name.endswith("/run.json") for name in uploaded) == 2

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
+from evenkeel.base.confidentiality import free_text
 from evenkeel.kube.clusters.cluster import ClusterError, ProviderNode
 from evenkeel.kube.clusters.nodes.switches.command import CommandSwitch
 from evenkeel.lab.lab import Lab
@@ -51,5 +52,6 @@ def test_documented_commands_power_a_node_off_and_on(lab: Lab, worker: ProviderN
 
 def test_power_command_for_an_unknown_machine_is_an_error(worker: ProviderNode) -> None:
     switch = CommandSwitch(power_commands.examples()["virsh"], lambda _: "")
-    with pytest.raises(ClusterError, match=r"virsh .worker-9.: .*no machine"):
+    with pytest.raises(ClusterError, match=r"virsh .worker-9.: see "):
         switch.off(replace(worker, name="worker-9"))
+    assert "no machine" in Path(free_text.location()).expanduser().read_text()
