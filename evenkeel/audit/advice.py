@@ -11,6 +11,7 @@ from collections.abc import Collection
 
 from evenkeel.audit.control import LAYERS, SEVERITIES, Control
 from evenkeel.audit.expect import Finding
+from evenkeel.audit.losses import Losses
 from evenkeel.base.result.matrix import MATRIX_CONTROL, SINGLE_NODE_CONTROL, Effect, Matrix, Row, Scenario
 from evenkeel.base.result.reasons import ReasonCode
 from evenkeel.kube.snapshot.views.workloads import Workload
@@ -52,6 +53,7 @@ class FindingClassifier:
                 for key in ((control, primary_cause.object), (control, ANY_OBJECT)):
                     if self.severity_by_cause.get(key) != HIGH:
                         self.severity_by_cause[key] = severity
+        self.losses = Losses(rows)
         self.unknown_impact = {name for row in rows if _impact_is_unknown(row, confined) for name in row.workloads}
         with_objective = {name for row in rows if row.tier not in best_effort for name in row.workloads}
         self.without_objective = {name for row in rows for name in row.workloads} - with_objective

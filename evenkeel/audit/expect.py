@@ -75,19 +75,24 @@ class Finding:
         return str(self.value) if self.broken and "[" in self.path and isinstance(self.value, str | int) else ""
 
     @property
+    def _source(self) -> Any:
+        """The object whose manifest has the field."""
+        is_in_template = isinstance(self.subject, Workload) and self.path.startswith("spec.template")
+        return self.subject.template_source if is_in_template else self.subject
+
+    @property
     def file(self) -> str:
-        """The manifest file that defines the object, or an empty string."""
-        return str(getattr(self.subject, "file", "") or "")
+        """The manifest file that has the field, or an empty string."""
+        return str(getattr(self._source, "file", "") or "")
 
     @property
     def line(self) -> int:
         """The line of the field in the manifest, or of its nearest existing parent, or of the object; 0 if unknown."""
-        object_line = int(getattr(self.subject, "line", 0) or 0)
-        return (
-            field_lines.field_line(self.file, object_line, self.path, self.object)
-            if self.file and object_line
-            else object_line
-        )
+        source = self._source
+        object_line = int(getattr(source, "line", 0) or 0)
+        if not (self.file and object_line):
+            return object_line
+        return field_lines.field_line(self.file, object_line, self.path, getattr(source, "reference", self.object))
 
 
 class Expect:
@@ -117,6 +122,10 @@ class Expect:
     def checked_counts(self) -> dict[str, int]:
         """The number of checked objects by kind. Other subjects, such as the cluster, are counted under ""."""
         return {kind: len(names) for kind, names in self._checked.items()}
+
+    def has_checked(self, reference: str) -> bool:
+        """Return whether the control has expected anything of the subject with this reference."""
+        return any(reference in references for references in self._checked.values())
 
     def _count(self, subject: Subject | str) -> None:
         self._last_subject = subject

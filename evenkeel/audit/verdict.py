@@ -6,7 +6,7 @@ import inspect
 import time
 import traceback
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 import msgspec
@@ -114,6 +114,7 @@ def compute_outcome(
     5. `not-applicable`: The control checked no object.
     6. `pass`.
 
+    The `classifier` adds what its failure matrix shows to be lost, and the control has overlooked, as advice.
     A finding about a missing object becomes a doubt, which gives `unknown`, if unread input could hold that object.
     With `narrowing`, only the objects that `--owner` or `--namespace` select count.
     """
@@ -170,6 +171,10 @@ def compute_outcome(
 
     for finding in findings:
         finding.severity = classifier.severity(control, finding) if classifier is not None else ""
+    if classifier is not None and error is None:
+        overlooked = classifier.losses.overlooked(control, collected, snapshot)
+        findings += [replace(finding, severity=ADVICE) for finding in overlooked]
+    for finding in findings:
         finding.waiver = finding.waiver or waivers.accept(control.id, finding, counts=finding.severity != ADVICE)
     outside_part = [finding for finding in findings if is_outside_part(finding.object)]
     findings = [finding for finding in findings if not is_outside_part(finding.object)]

@@ -60,12 +60,17 @@ def required_label_keys(spec: PodSpec) -> set[str]:
 
 
 def pinned_labels(spec: PodSpec) -> dict[str, str]:
-    """Return the node labels for which the node selector or all required affinity terms allow a single value.
+    """Return the node labels for which the node selector or all required affinity terms allow a single value."""
+    return single_values(spec.affinity.required_node_terms) | (spec.node_selector or {})
+
+
+def single_values(terms: Iterable[NodeSelectorTerm]) -> dict[str, str]:
+    """Return the node labels for which all terms allow the same single value.
 
     A term that names one node with `matchFields` counts as allowing a single host name.
     """
-    by_term = [set(_single_values(term)) for term in spec.affinity.required_node_terms]
-    return dict(set.intersection(*by_term) if by_term else ()) | (spec.node_selector or {})
+    by_term = [set(_single_values(term)) for term in terms]
+    return dict(set.intersection(*by_term) if by_term else ())
 
 
 def pinned_node(spec: PodSpec) -> str:

@@ -9,10 +9,10 @@ from evenkeel.audit.fixtures import Expect, Routes, Snapshot, control
 from evenkeel.kube.objects.istio import VirtualService
 from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.kube.objects.networking import Service
-from evenkeel.kube.objects.workload import DaemonSet, Deployment, StatefulSet
 from evenkeel.kube.snapshot.namespace_coverage import covers_namespace
 from evenkeel.kube.snapshot.views.operators import possible_owner
 from evenkeel.kube.snapshot.views.routes import RouteTarget
+from evenkeel.kube.snapshot.views.workloads import all_workloads
 from evenkeel.model.reachability.entries import product_route_targets, routed_requests
 from evenkeel.model.reachability.hops import ingress_backend
 from evenkeel.model.reachability.hops.certificate import check_default_certificate, check_secret_name
@@ -132,7 +132,8 @@ def _may_be_installed_separately(target: RouteTarget, snapshot: Snapshot) -> boo
     namespace, name = target.service
     if snapshot.live:
         return False
-    if any(snapshot.list_in_namespace(model, namespace) for model in (Service, Deployment, StatefulSet, DaemonSet)):
+    long_running = (workload for workload in snapshot.derive(all_workloads) if workload.kind not in ("Job", "CronJob"))
+    if snapshot.list_in_namespace(Service, namespace) or any(each.namespace == namespace for each in long_running):
         return False
     directory = Path(target.route.file).parent
     namesakes = (service for service in snapshot.list_objects(Service) if service.name == name)

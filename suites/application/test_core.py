@@ -113,7 +113,7 @@ def test_pdb_allows_a_drain(budgets: Budgets, expect: Expect) -> None:
     does, with percentages rounded up, against the sum of the minimum replicas of all selected workloads. On a cluster,
     the controller must also have computed the status, and disruptionsAllowed must be at least 1 while all expected pods
     are healthy. In manifests, a budget that selects no running workload (APP-15) is reported if it would block
-    evictions for any number of pods.
+    evictions for any number of pods. A budget with neither minAvailable nor maxUnavailable allows no eviction.
     """
     for budget in budgets.all():
         eviction = budgets.check_eviction(budget)

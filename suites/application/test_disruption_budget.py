@@ -48,9 +48,9 @@ def test_replicated_workloads_have_a_pdb(workloads: Workloads, expect: Expect) -
 def test_pdb_keeps_at_least_one_pod(budgets: Budgets, expect: Expect) -> None:
     """The budget must keep at least one of the minimum replicas of all selected workloads, with percentages rounded up.
     For pods without a known owner, status.desiredHealthy of a live cluster is used. A budget without minAvailable and
-    maxUnavailable keeps no pod. Single pods are skipped, because a budget could only keep them by blocking the drain
-    (APP-01 reports them). A budget for the members of a known quorum must keep that quorum, because several nodes may
-    be drained at once.
+    maxUnavailable keeps all pods (APP-13 reports it). Single pods are skipped, because a budget could only keep them by
+    blocking the drain (APP-01 reports them). A budget for the members of a known quorum must keep that quorum,
+    because several nodes may be drained at once.
     """
     for budget in budgets.list_objects(PodDisruptionBudget):
         try:

@@ -9,7 +9,6 @@ from evenkeel.audit.application import addresses
 from evenkeel.audit.fixtures import Expect, Snapshot, Workload, Workloads, control
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.objects.cluster import ConfigMap
-from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.kube.objects.pod import Pod, PodSpec
 from evenkeel.kube.placeholders import is_placeholder
 from evenkeel.kube.snapshot.views.ports import ISTIO_AUTO_IMAGE
@@ -42,8 +41,8 @@ MUTABLE_TAGS = frozenset(
 def test_images_are_pinned(workloads: Workloads, expect: Expect) -> None:
     """Every image must have a digest, or a tag that is not known to be mutable (latest, stable, main, master, develop,
     dev, edge, nightly, canary, current, lts). A missing tag means latest. This applies to all containers, including
-    init containers, of workloads, Jobs, bare pods and, in manifests, Knative Services. An image that a build tool
-    (ko://…) or Istio's injector (auto) replaces is unknown. In manifests, a plain name without a tag is unknown too
+    init containers, of workloads, Jobs and bare pods. An image that a build tool (ko://…), an OpenShift image trigger
+    or Istio's injector (auto) replaces is unknown. In manifests, a plain name without a tag is unknown too
     unless it is a well-known image, because Skaffold or Kustomize may fill it in. The report notes how many images have
     a digest. Only the first container of a workload can fail the control. Sidecars, init containers, Jobs and bare pods
     get advice.
@@ -84,15 +83,12 @@ def _is_build_artifact(reference: str) -> bool:
 
 
 def _pod_specs(workloads: Workloads) -> Iterator[tuple[Workload | Object, str, PodSpec]]:
-    """Yield the owner, field path and pod spec of workloads, bare pods and, in manifests, Knative Services."""
+    """Yield the owner, field path and pod spec of workloads and bare pods."""
     for workload in workloads.all():
         yield workload, workload.spec_path, workload.spec
     for pod in workloads.list_objects(Pod):
         if pod.controller is None and not pod.static and not pod.finished and not is_hook(pod):
             yield pod, "spec", pod.spec
-    if not workloads.snapshot.live:
-        for service in workloads.list_objects(KnativeService):
-            yield service, "spec.template.spec", service.spec.template.spec
 
 
 GENERATED_CONFIG_MAPS = frozenset({"kube-root-ca.crt"})

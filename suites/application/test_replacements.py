@@ -39,7 +39,7 @@ def test_pods_come_back_without_help(workloads: Workloads, expect: Expect) -> No
     such circular waits are checked. A pod with an fsGroup and a ReadWriteOnce claim of 100 GiB or more gets the advice
     to set fsGroupChangePolicy to OnRootMismatch.
     """
-    for workload in workloads.replicated_nonzero():
+    for workload in workloads.long_running_replicas():
         expect(workload, True)
         # A setback keeps replacement pods from serving. Its `doubt` says what could not be seen and may rule it out.
         for setback in setbacks(workload):
@@ -54,9 +54,9 @@ def test_pods_come_back_without_help(workloads: Workloads, expect: Expect) -> No
             )
             expect(workload, False, message, path=f"{workload.spec_path}.securityContext", minor=True)
     # A cycle needs at least two workloads that wait for something. The `edges` say which workload calls which Service.
-    if sum(map(may_wait, workloads.replicated_nonzero())) > 1:
+    if sum(map(may_wait, workloads.long_running_replicas())) > 1:
         edges = workloads.snapshot.derive(build_graph, workloads.profile).edges
-        for workload, service, path in waiting_cycles(workloads.replicated_nonzero(), edges):
+        for workload, service, path in waiting_cycles(workloads.long_running_replicas(), edges):
             message = f"can't start from nothing: it waits for {service}, whose pods wait for it in turn"
             expect(workload, False, message, path=path, value=service)
 
@@ -71,7 +71,7 @@ def _large_claim_with_owner_change(workload: Workload) -> str:
     context = workload.spec.security_context
     if context is None or context.fs_group is None or context.fs_group_change_policy == "OnRootMismatch":
         return ""
-    if workload.object.controller is not None:
+    if workload.has_operator:
         return ""
     for claim in mounts.claims(workload):
         with suppress(InvalidValueError):

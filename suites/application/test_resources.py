@@ -117,7 +117,7 @@ def test_pods_have_local_storage_limit(workloads: Workloads, snapshot: Snapshot,
     ephemeral-storage, of its own or from a LimitRange. APP-22 reports the containers without any limits.
     """
     defaults_by_namespace = snapshot.derive(resources.limit_range_defaults)
-    for workload in workloads.replicated_nonzero():
+    for workload in workloads.long_running_replicas():
         defaults = defaults_by_namespace.get(workload.namespace, resources.NO_RESOURCE_AMOUNTS)
         if workload.effective_replicas > 1 and workload.containers:
             path, container = workload.containers[0]

@@ -8,7 +8,7 @@ from evenkeel.audit.fixtures import Budgets, Expect, Profile, Workloads, control
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, ReplicaSet, ReplicationController, StatefulSet
 from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.kube.snapshot.views.ports import containers_behind, serving_containers
-from evenkeel.kube.snapshot.views.rollout import find_budget_violation, rollout_bounds
+from evenkeel.kube.snapshot.views.rollout import find_budget_violation, rolling_update_path, rollout_bounds
 from evenkeel.kube.snapshot.views.routes import routed_ports
 from evenkeel.kube.snapshot.views.shutdown import hook_problem, shutdown_config, sigterm_delay_s
 from evenkeel.kube.snapshot.views.workloads import Workload
@@ -34,10 +34,8 @@ def test_rolling_update_respects_the_pdb(workloads: Workloads, budgets: Budgets,
     for workload in workloads.replicated_nonzero():
         if not isinstance(workload.object, Deployment | StatefulSet):
             continue
-        field = "strategy"
         strategy = workload.object.spec.strategy if isinstance(workload.object, Deployment) else None
         if isinstance(workload.object, StatefulSet):
-            field = "updateStrategy"
             strategy = workload.object.spec.update_strategy
         configured = strategy.rolling_update if strategy is not None else None
         for budget in workload.budgets:
@@ -51,7 +49,7 @@ def test_rolling_update_respects_the_pdb(workloads: Workloads, budgets: Budgets,
                 f"with {count} pods a rolling update leaves {remaining} available, "
                 f"but PodDisruptionBudget {budget.name} requires {required}"
             )
-            path = f"spec.{field}.rollingUpdate.maxUnavailable"
+            path = f"{rolling_update_path(workload.object)}.maxUnavailable"
             value = configured.max_unavailable if configured else None
             expect(workload, remaining >= required, message, path=path, value=value)
 
@@ -111,7 +109,7 @@ def test_changes_roll_out_and_can_be_rolled_back(workloads: Workloads, expect: E
     """
     for workload in workloads.long_running():
         resource = workload.object
-        if isinstance(resource, ReplicaSet | ReplicationController):
+        if isinstance(resource, ReplicaSet | ReplicationController) and resource.controller is None:
             message = f"existing pods never get a changed template: a {resource.kind} does not replace them"
             expect(workload, False, message, path="kind", value=resource.kind)
         elif isinstance(resource, Deployment | StatefulSet | DaemonSet):

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from evenkeel.audit.fixtures import Expect, Nodes, Profile, Snapshot, Workload, Workloads, control
+from evenkeel.kube.objects.pod import PodAffinityTerm
 from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.kube.snapshot.admission_policies import Addition, policy_that_may_add
 from evenkeel.kube.snapshot.snapshot import Unreadable
 from evenkeel.kube.snapshot.views.ports import uses_host_port
 from evenkeel.kube.snapshot.views.rollout import rollout_bounds
 from evenkeel.model.scheduling.placement import Placement, placement
-from evenkeel.model.scheduling.spread import SpreadRule, is_kept_on_one_node, spread_rules
+from evenkeel.model.scheduling.spread import SpreadRule, is_kept_on_one_node, single_domain, spread_rules
 
 
 @control(
@@ -63,7 +64,8 @@ def test_ready_replicas_are_in_two_zones(workloads: Workloads, nodes: Nodes, pro
 )
 def test_spread_rules_exist_and_can_be_met(workloads: Workloads, snapshot: Snapshot, expect: Expect) -> None:
     """Every workload with two or more replicas must have a topology spread constraint or a pod anti-affinity, required
-    or preferred, that selects its own pods. Pods that use the same host port need no rule, because they can't share a
+    or preferred, that selects its own pods. A rule does not count if a node selector, a required node affinity or a
+    volume allows only one value of its label. Pods that use the same host port need no rule, because they can't share a
     node. If nodes are known, each required rule is evaluated for the worst failure of one node. All replicas of a
     Deployment must still be schedulable, but only a majority of a StatefulSet's replicas, because its members wait for
     their node. For DoNotSchedule, failed, cordoned and tainted nodes still count as empty domains, unless
@@ -75,18 +77,29 @@ def test_spread_rules_exist_and_can_be_met(workloads: Workloads, snapshot: Snaps
         if workload.effective_replicas < 2:
             continue
         rules = list(spread_rules(workload))
+        own_rules = [rule for rule in rules if rule.selects_own_pods]
+        confined = [(rule, label) for rule in own_rules if (label := single_domain(rule, workload))]
         path = "spec.template.spec.topologySpreadConstraints"
-        if is_kept_on_one_node(workload):
+        exclusive = [pair for pair in confined if pair[0].required and isinstance(pair[0].term, PodAffinityTerm)]
+        if exclusive and not snapshot.live:  # on a cluster, the nodes show it below
+            rule, label = exclusive[0]
+            message = f"{rule} lets only one pod run: {label.fixed_by} allows only one value of that label"
+            expect(workload, False, message, path=rule.path, value=rule.value, broken=True)
+        elif is_kept_on_one_node(workload):
             message = "a required podAffinity keeps its pods on one node; remove it once they need no common volume"
             expect(workload, False, message, path=f"{workload.spec_path}.affinity.podAffinity")
-        elif any(rule.selects_own_pods for rule in rules) or uses_host_port(workload):
+        elif len(confined) < len(own_rules) or uses_host_port(workload):
             expect(workload, True)
+        elif confined:
+            rule, label = confined[0]
+            message = f"{rule} spreads nothing: {label.fixed_by} allows only one value of that label"
+            expect(workload, False, message, path=rule.path, value=rule.value)
         elif policy := policy_that_may_add(snapshot, Addition.SPREAD, workload.kind, workload.namespace):
             expect.uncertain(workload, f"{policy} may add a rule that spreads its pods")
         else:
             message = "its spread rules don't select its own pods" if rules else "no rule spreads its pods over nodes"
             expect(workload, False, message, path=path, value=[rule.value for rule in rules] or None)
-        required_rules = [rule for rule in rules if rule.selects_own_pods and rule.required]
+        required_rules = [rule for rule in own_rules if rule.required]
         restricts_nodes = workload.spec.node_selector or workload.spec.affinity.node_affinity
         if snapshot.live and (required_rules or restricts_nodes):
             try:

@@ -33,7 +33,7 @@ def test_stateless_workloads_keep_no_state(workloads: Workloads, snapshot: Snaps
     those of the kubelet and the container runtime. No database, queue or registry (recognised by its image) may keep
     its files in an emptyDir or in the container's file system.
     """
-    for workload in workloads.replicated_nonzero():
+    for workload in workloads.long_running_replicas():
         if isinstance(workload.object, StatefulSet):
             continue
         expect(workload, True)

@@ -31,7 +31,8 @@ def test_manifests_are_valid(workloads: Workloads, snapshot: Snapshot, expect: E
     is unknown. Kustomize patches and fields with a `${variable}` are unknown too. No two manifests in one folder may
     define an object differently; duplicates in several folders are only noted, because they may be meant for different
     clusters. Objects of a live cluster have already been accepted by the API server, and only their selectors are
-    checked: these must not be empty, and must match the template's labels.
+    checked: these must not be empty, and must match the template's labels. Of a Rollout or DeploymentConfig in
+    manifests, only the pod spec is checked.
     """
     for workload in workloads.all():
         expect(workload, True)

@@ -47,7 +47,7 @@ def test_hub_is_redundant_and_clusters_are_available(
     if not clusters:
         expect.not_applicable("there is no ManagedCluster: this cluster is not a hub")
     for workload in workloads.in_all_namespaces():
-        if workload.namespace in HUB_NAMESPACES and workload.kind == "Deployment" and workload.effective_replicas > 0:
+        if workload.namespace in HUB_NAMESPACES and workload.replicated and workload.effective_replicas > 0:
             members.check_ready_replicas(workload, thresholds.MIN_HUB_REPLICAS, expect)
     for cluster in clusters:
         _check_managed_cluster(cluster, leases, expect)

@@ -58,7 +58,7 @@ def test_storage_outlives_a_node(workloads: Workloads, expect: Expect) -> None:
     has_one_node = snapshot.live and len(snapshot.list_objects(Node)) == 1  # SYS-19 reports that
     for workload, claim, path in uses:
         local_backing = storage.node_local_backing(snapshot, claim)
-        is_only_copy = workload.replicated and workload.effective_replicas == 1 and workload.object.controller is None
+        is_only_copy = workload.replicated and workload.effective_replicas == 1 and not workload.has_operator
         expect(
             workload,
             not (local_backing and is_only_copy),
@@ -69,7 +69,7 @@ def test_storage_outlives_a_node(workloads: Workloads, expect: Expect) -> None:
         )
     for workload in workloads.replicated_nonzero():
         # Report volumes of which the storage system, such as Longhorn, keeps only one copy.
-        if workload.object.controller is None:
+        if not workload.has_operator:
             for problem, path in single_copy_claims(workload):
                 expect(workload, False, problem, path=path, minor=has_one_node)
     for prometheus in snapshot.list_objects(Prometheus):

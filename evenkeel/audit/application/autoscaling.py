@@ -5,6 +5,7 @@ from __future__ import annotations
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.objects.policy import HorizontalPodAutoscaler, ScaledObject
 from evenkeel.kube.snapshot.snapshot import View
+from evenkeel.kube.snapshot.views.template_owners import equivalents
 from evenkeel.kube.snapshot.views.workloads import REPLICATED_KINDS, Workload
 
 Autoscaler = HorizontalPodAutoscaler | ScaledObject
@@ -19,12 +20,13 @@ class Autoscalers(View):
         return [*standalone, *self.list_objects(ScaledObject)]
 
     def workload(self, scaler: Autoscaler) -> Workload | None:
-        """Return the built-in workload that the autoscaler scales, or None if there is none."""
+        """Return the workload that the autoscaler scales, or None if there is none."""
         for model in REPLICATED_KINDS:
             if model.__name__ == scaler.target.kind:
                 target = self.snapshot.get_object(model, scaler.namespace, scaler.target.name)
                 return None if target is None else self.snapshot.derive(Workload, target)
-        return None
+        custom = self.snapshot.derive(equivalents).get(f"{scaler.target.kind} {scaler.namespace}/{scaler.target.name}")
+        return None if custom is None else self.snapshot.derive(Workload, custom.deployment)
 
     def target_exists(self, scaler: Autoscaler) -> bool | None:
         """Return whether a target that `workload` did not find exists, or None if that cannot be determined."""

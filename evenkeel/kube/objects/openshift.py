@@ -1,8 +1,8 @@
-"""OpenShift's Routes."""
+"""OpenShift's Routes and DeploymentConfigs."""
 
 from __future__ import annotations
 
-from evenkeel.kube.objects.base import Kind, Model, Object, default_instance
+from evenkeel.kube.objects.base import CustomResource, Kind, Model, Object, default_instance
 
 
 class RouteTarget(Model):
@@ -37,3 +37,8 @@ class OpenShiftRoute(Object):
 
     spec: OpenShiftRouteSpec = default_instance(OpenShiftRouteSpec)
     status: OpenShiftRouteStatus = default_instance(OpenShiftRouteStatus)
+
+
+@Kind("deploymentconfigs", "apps.openshift.io", creates_pods=True, manifests_only=True)
+class DeploymentConfig(CustomResource):
+    """An OpenShift DeploymentConfig resource. In a cluster, its ReplicationController is read instead."""

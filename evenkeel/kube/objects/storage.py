@@ -68,6 +68,19 @@ class PersistentVolume(Object):
     spec: VolumeSpec = default_instance(VolumeSpec)
 
 
+class TopologyLabel(Model):
+    """A node label with the values for which a volume may be provisioned."""
+
+    key: str = ""
+    values: list[str] | None = None
+
+
+class Topology(Model):
+    """An entry of a StorageClass's `allowedTopologies`."""
+
+    match_label_expressions: list[TopologyLabel] | None = None
+
+
 @Kind("storageclasses", "storage.k8s.io", namespaced=False)
 class StorageClass(Object):
     """A StorageClass resource, with the API's defaults.
@@ -79,6 +92,7 @@ class StorageClass(Object):
     volume_binding_mode: str = "Immediate"
     reclaim_policy: str = "Delete"
     parameters: dict[str, FreeText] | None = None
+    allowed_topologies: list[Topology] | None = None
 
 
 @Kind("cephblockpools", "ceph.rook.io")

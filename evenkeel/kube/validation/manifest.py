@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from evenkeel.kube.kinds import by_api
 from evenkeel.kube.objects.base import FieldError
 from evenkeel.kube.placeholders import is_placeholder
+from evenkeel.kube.unstructured import mapping, mappings
 from evenkeel.kube.validation import type_fields, unknown_fields
 from evenkeel.kube.validation.object_rules import metadata_errors
 from evenkeel.kube.validation.rules import EMPTY, Part, missing
@@ -22,6 +23,7 @@ from evenkeel.kube.validation.schema import ANYTHING, Shape, object_type, schema
 MAX_ERRORS = 100
 """The number of certain errors, and of uncertain ones, after which more of them are not recorded for an object."""
 
+_WITH_POD_TEMPLATE = {("argoproj.io", "Rollout"), ("apps.openshift.io", "DeploymentConfig")}
 _UNSUBSTITUTED = "has a variable that was not substituted"
 _TYPE_NAMES = {
     str: "a string",
@@ -37,12 +39,16 @@ Place = tuple[Any, Any, str] | None
 
 
 def validate(manifest: dict[str, Any]) -> list[FieldError]:
-    """Return what the API server would reject in a manifest. Custom resources and removed versions have no errors.
+    """Return what the API server would reject in a manifest. Removed versions have no errors.
+
+    Of custom resources, only the pod spec of a Rollout or DeploymentConfig is checked.
 
     An error is uncertain if it depends on a `${variable}`, if the field may be newer than the schema, or if a
     program may add it. No error has the value of a Secret, a ConfigMap or an environment variable.
     """
     type_name = schema().kinds.get(f"{manifest['apiVersion']} {manifest['kind']}")
+    if (manifest["apiVersion"].partition("/")[0], manifest["kind"]) in _WITH_POD_TEMPLATE:
+        return _pod_spec_errors(manifest)
     if type_name is None:
         error = type_fields.misspelling(manifest["apiVersion"], manifest["kind"]) if "metadata" in manifest else None
         return [error] if error else []
@@ -59,6 +65,20 @@ def validate(manifest: dict[str, Any]) -> list[FieldError]:
     # No pod gets the volumes that claim templates replace, so missing fields and invalid values in them do no harm.
     return [
         error for error in errors if not (error.path.startswith(unused_paths) and (error.incomplete or error.value))
+    ]
+
+
+def _pod_spec_errors(resource: dict[str, Any]) -> list[FieldError]:
+    """Return the errors that a custom resource's pod spec would have in a Deployment."""
+    if not (template := mapping(resource, "spec.template")):
+        return []
+    spec = {"selector": {"matchLabels": mapping(template, "metadata.labels")}, "template": template}
+    errors = validate({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "pods"}, "spec": spec})
+    gets_images = bool(mappings(resource, "spec.triggers"))  # from an image stream
+    return [
+        error
+        for error in errors
+        if error.path.startswith("spec.template.spec") and not (gets_images and error.path.endswith(".image"))
     ]
 
 

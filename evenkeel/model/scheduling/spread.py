@@ -11,7 +11,10 @@ from evenkeel.kube import selectors
 from evenkeel.kube.node_matching import HOSTNAME_LABEL
 from evenkeel.kube.objects.base import with_field_paths
 from evenkeel.kube.objects.pod import PodAffinityTerm, SpreadConstraint
+from evenkeel.kube.snapshot.views.indexes import POD_TEMPLATE_HASH
+from evenkeel.kube.snapshot.views.template_owners import ROLLOUT_REVISION_LABEL
 from evenkeel.kube.snapshot.views.workloads import Workload, workloads_by_labels
+from evenkeel.model.scheduling.fixed_labels import FixedLabel, fixed_label
 from evenkeel.model.scheduling.placement import Placement, PodCapacity
 
 
@@ -31,7 +34,7 @@ class SpreadRule(Struct, frozen=True):
     @property
     def counts_old_revisions(self) -> bool:
         """Whether the rule also counts the pods that a rolling update replaces."""
-        return "pod-template-hash" not in (self.term.match_label_keys or ())
+        return {POD_TEMPLATE_HASH, ROLLOUT_REVISION_LABEL}.isdisjoint(self.term.match_label_keys or ())
 
     def max_schedulable_pods(self, workload: Workload, placement: Placement) -> PodCapacity:
         """Return how many of the workload's pods the rule allows on the nodes of `placement`."""
@@ -83,6 +86,19 @@ def spread_rules(workload: Workload) -> Iterator[SpreadRule]:
         )
 
 
+def single_domain(rule: SpreadRule, workload: Workload) -> FixedLabel | None:
+    """Return what keeps all pods that the rule selects in one of its domains, so that it spreads nothing, or None.
+
+    A rule still separates workloads that are each fixed to another domain.
+    """
+    key = rule.term.topology_key
+    own = fixed_label(workload, key) if rule.selects_own_pods else None
+    if own is None:
+        return None
+    others = (fixed_label(other, key) for other in _selected(rule.term, workload) if other.effective_replicas)
+    return own if all(other is not None and other.value == own.value for other in others) else None
+
+
 def is_kept_on_one_node(workload: Workload) -> bool:
     """Return whether a required pod affinity lets the workload's pods run only on a node that already has one of them.
 
@@ -100,12 +116,15 @@ def _selects_only(term: PodAffinityTerm, workload: Workload) -> bool:
     """Return whether the term selects this workload's pods, and those of no other workload in its namespace."""
     if term.label_selector is None or not _includes_own_namespace(term, workload):
         return False
+    return {other.reference for other in _selected(term, workload)} == {workload.reference}
+
+
+def _selected(term: PodAffinityTerm | SpreadConstraint, workload: Workload) -> Iterator[Workload]:
+    """Yield the workloads in this one's namespace whose pods the term selects."""
+    selector = term.label_selector
     index = workload.snapshot.derive(workloads_by_labels)
-    candidates = index.candidates(workload.namespace, term.label_selector.match_labels or {})
-    selected = {
-        candidate.reference for candidate in candidates if selectors.matches(term.label_selector, candidate.pod_labels)
-    }
-    return selected == {workload.reference}
+    candidates = index.candidates(workload.namespace, selector.match_labels or {}) if selector is not None else ()
+    return (candidate for candidate in candidates if selectors.matches(selector, candidate.pod_labels))
 
 
 def _includes_own_namespace(term: PodAffinityTerm, workload: Workload) -> bool:

@@ -30,13 +30,11 @@ class Operands:
     """Describes the objects of one kind of custom resource.
 
     `describe` yields them as manifests. Each Deployment or StatefulSet stands for pods of the resource, and is reported
-    under the resource's kind. It raises `Unreadable` if the manifests don't show enough. `replaced_object` returns the
-    reference of a workload that the resource takes over, or an empty string. `pod_labels` returns the labels that the
-    operator adds to the pod with an ordinal, such as its role, given the name of the resource.
+    under the resource's kind. It raises `Unreadable` if the manifests don't show enough. `pod_labels` returns the
+    labels that the operator adds to the pod with an ordinal, such as its role, given the name of the resource.
     """
 
     describe: Callable[[Any, Snapshot], Iterable[Manifest]]
-    replaced_object: Callable[[Any], str] = lambda _: ""
     pod_labels: Callable[[str, int], Mapping[str, str]] = lambda _name, _ordinal: {}
 
 

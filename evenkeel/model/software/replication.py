@@ -60,8 +60,6 @@ _ONE_COPY = re.compile(r"replication[._-]?factor\W{1,4}1\b", re.IGNORECASE)
 _SINGLE_NODE = re.compile(r"discovery[._]type\W+single-node|start-single-node", re.IGNORECASE)
 SMALLEST_QUORUM_GROUP = 3
 _COMMENT = re.compile(r"^\s*#.*$", re.MULTILINE)
-TEMPLATE_OWNERS = ("Rollout", "Revision", "Knative Service", "DeploymentConfig", "CloneSet", "StatefulSet")
-"""Custom resources that run any pod template, and so know nothing about its data."""
 
 
 class StateSign(NamedTuple):
@@ -273,8 +271,7 @@ def _shows_replication(workload: Workload) -> bool:
     An operator or the annotation is enough, and so is a program whose copies need nothing from each other. Otherwise,
     the settings must name the second pod or configure replication, and must not ask for a single node.
     """
-    operator = workload.object.controller
-    if operator is not None and operator.kind not in TEMPLATE_OWNERS:
+    if workload.has_operator:
         return True
     if workload.annotations.get(STATE_ANNOTATION) == "replicated":
         return True

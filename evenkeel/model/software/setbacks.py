@@ -41,7 +41,7 @@ class Setback(NamedTuple):
 @cached_per_snapshot
 def setbacks(workload: Workload) -> tuple[Setback, ...]:
     """Return what keeps the replacements of the workload's pods from serving. An operator is trusted to handle it."""
-    if not workload.replicated or workload.object.controller is not None:
+    if not workload.replicated or workload.has_operator:
         return ()
     found: list[Setback] = []
     for path, container in workload.containers:

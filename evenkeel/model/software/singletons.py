@@ -42,7 +42,7 @@ _RECREATE_RISK = Risk(f"use strategy RollingUpdate {_IF_SAFE}", "strategy Recrea
 
 def responsible_control(workload: Workload) -> str:
     """Return the id of the product-specific control that checks the workload's replica count, or ""."""
-    if workload.object.controller is not None:
+    if workload.has_operator:
         return ""  # checked through its operator's resource
     product = product_of(_main_program_name(workload))
     return "" if product is None else product.control

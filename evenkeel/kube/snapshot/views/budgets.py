@@ -18,6 +18,8 @@ from evenkeel.kube.snapshot.views import indexes
 from evenkeel.kube.snapshot.views.indexes import budget_selects
 from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads, workloads_by_budget
 
+NO_LIMIT = "it sets neither minAvailable nor maxUnavailable"
+
 
 class EvictionCheck(Struct, frozen=True):
     """Whether a budget lets a drain proceed.
@@ -31,7 +33,9 @@ class EvictionCheck(Struct, frozen=True):
 
 
 def desired_healthy(budget: PodDisruptionBudget, replicas: int) -> int:
-    """Return how many of `replicas` pods must stay healthy; 0 if the budget sets neither field.
+    """Return how many of `replicas` pods must stay healthy.
+
+    That is all of them if the budget sets neither field: the controller then expects no pod, and allows no disruption.
 
     Raises:
         InvalidValueError: minAvailable or maxUnavailable is malformed.
@@ -43,7 +47,12 @@ def desired_healthy(budget: PodDisruptionBudget, replicas: int) -> int:
         return max(0, replicas - resolve_int_or_percent(spec.max_unavailable, replicas, up=True))
     if spec.min_available is not None:
         return resolve_int_or_percent(spec.min_available, replicas, up=True)
-    return 0
+    return replicas
+
+
+def has_limit(budget: PodDisruptionBudget) -> bool:
+    """Return whether the budget sets minAvailable or maxUnavailable."""
+    return budget.spec.min_available is not None or budget.spec.max_unavailable is not None
 
 
 def _requires_all_pods(budget: PodDisruptionBudget) -> bool:
@@ -149,14 +158,16 @@ def check_eviction(snapshot: Snapshot, budget: PodDisruptionBudget) -> EvictionC
     """Return whether the budget lets a drain proceed, or None if it selects nothing that runs.
 
     An `EvictionCheck` without a problem means that it does. The budget blocks a drain if it is malformed, if it
-    requires all of its pods, or if its status in a live cluster shows that. In manifests, a budget that forbids every
-    eviction is reported even if it selects nothing, because its pods may be defined elsewhere.
+    has no limit or requires all of its pods, or if its status in a live cluster shows that. In manifests, a budget that
+    forbids every eviction is reported even if it selects nothing, because its pods may be defined elsewhere.
 
     Call this function through `Snapshot.derive`.
     """
     pods = snapshot.derive(selected_replicas, budget)
     path = "spec.maxUnavailable" if budget.spec.max_unavailable is not None else "spec.minAvailable"
     value = budget.spec.min_available if budget.spec.max_unavailable is None else budget.spec.max_unavailable
+    if pods and not has_limit(budget):
+        return EvictionCheck(f"{NO_LIMIT}: no drain can ever proceed", "spec.maxUnavailable")
     if pods:
         try:
             required = desired_healthy(budget, pods)

@@ -8,6 +8,7 @@ from evenkeel.kube.kinds import ALL_KINDS
 from evenkeel.kube.objects.base import Object
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views.permissions import by_account
+from evenkeel.kube.snapshot.views.template_owners import is_fully_known
 from evenkeel.kube.snapshot.views.workloads import all_workloads
 
 GROUPS_WITHOUT_PODS = (
@@ -45,7 +46,8 @@ def _custom_resources(snapshot: Snapshot, namespace: str) -> Iterator[Object]:
         )
         for kind in ALL_KINDS:
             if kind.creates_pods:
-                yield from snapshot.list_in_namespace(kind.model, namespace)
+                resources = snapshot.list_in_namespace(kind.model, namespace)
+                yield from (resource for resource in resources if not is_fully_known(resource, snapshot))
 
 
 def workload_allowed_to_update(snapshot: Snapshot, namespace: str, resource: str) -> str:

@@ -11,6 +11,7 @@ from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.objects.workload import DaemonSet, Deployment, RollingUpdate, StatefulSet
 from evenkeel.kube.quantities import InvalidValueError, resolve_int_or_percent
 from evenkeel.kube.snapshot.views.budgets import desired_healthy
+from evenkeel.kube.snapshot.views.template_owners import ROLLING_UPDATE_PATHS
 from evenkeel.kube.snapshot.views.workloads import Workload
 
 MAX_REPLICA_COUNTS_TRIED = 100  # replica counts that are tried one by one
@@ -115,6 +116,13 @@ def pods_counted_for_surge(pods: Mapping[str, int], desired: Mapping[str, int]) 
     return sum(min(count, desired.get(revision, count)) for revision, count in pods.items())
 
 
+def rolling_update_path(workload: Deployment | StatefulSet) -> str:
+    """Return the path of the field that has the workload's maxUnavailable."""
+    if isinstance(workload, StatefulSet):
+        return "spec.updateStrategy.rollingUpdate"
+    return ROLLING_UPDATE_PATHS.get(workload.kind, "spec.strategy.rollingUpdate")
+
+
 def deployment_bounds(deployment: Deployment, replicas: int) -> RolloutBounds:
     """Return the bounds of an update of a Deployment. maxUnavailable is rounded down and maxSurge up.
 
@@ -124,7 +132,7 @@ def deployment_bounds(deployment: Deployment, replicas: int) -> RolloutBounds:
     Source: Kubernetes documentation, "Deployments".
     """
     strategy = deployment.spec.strategy
-    path = "spec.strategy.rollingUpdate"
+    path = rolling_update_path(deployment)
     if strategy.type != "RollingUpdate":
         problem = f"strategy {strategy.type} stops every pod before the first new one starts"
         return RolloutBounds(replicas, replicas, 0, problem, "spec.strategy.type", strategy.type)

@@ -114,10 +114,8 @@ def find_by_image(workloads: Sequence[Workload], names: Collection[str]) -> list
 
 
 def find_without_operator(workloads: Sequence[Workload], names: Collection[str]) -> list[Software]:
-    """Return the results of `find_by_image` that are replicated workloads without a controlling owner."""
-    return [
-        s for s in find_by_image(workloads, names) if s.workload.replicated and s.workload.object.controller is None
-    ]
+    """Return the results of `find_by_image` that are replicated workloads without an operator."""
+    return [s for s in find_by_image(workloads, names) if s.workload.replicated and not s.workload.has_operator]
 
 
 def config_map_names(workload: Workload) -> set[str]:

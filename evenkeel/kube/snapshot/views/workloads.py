@@ -23,6 +23,7 @@ from evenkeel.kube.objects.workload import (
 from evenkeel.kube.snapshot import custom_scalers
 from evenkeel.kube.snapshot.snapshot import Snapshot, View, cached_per_snapshot
 from evenkeel.kube.snapshot.views import indexes
+from evenkeel.kube.snapshot.views.template_owners import TEMPLATE_OWNERS, equivalents
 
 WorkloadObject = Deployment | StatefulSet | ReplicaSet | ReplicationController | DaemonSet | Job | CronJob
 REPLICATED_KINDS = (Deployment, StatefulSet, ReplicaSet, ReplicationController)
@@ -73,6 +74,18 @@ class Workload:
         # The field path of the pod spec, for findings.
         self.spec_path = "spec.jobTemplate.spec.template.spec" if isinstance(obj, CronJob) else "spec.template.spec"
         self.containers = _long_running_containers(self.spec, self.spec_path)
+
+    @property
+    def has_operator(self) -> bool:
+        """Whether an operator has made its pod template, and looks after its data. A Rollout only runs a template."""
+        owners = self.object.metadata.owner_references or ()
+        return any(owner.controller and owner.kind not in TEMPLATE_OWNERS for owner in owners)
+
+    @property
+    def template_source(self) -> Object:
+        """The object whose manifest has the pod template: its own, or the Deployment in a Rollout's `workloadRef`."""
+        equivalent = self.snapshot.derive(equivalents).get(self.reference)
+        return (equivalent.lender if equivalent is not None else None) or self.object
 
     @property
     def volumes(self) -> list[tuple[int, Volume]]:
@@ -245,9 +258,14 @@ class Workloads(View):
 
     @cached_per_snapshot
     def long_running(self) -> Sequence[Workload]:
-        """Return the workloads in scope that should run continuously: DaemonSets and those with replicas."""
+        """Return the workloads in scope that should run continuously: all but Jobs and those scaled to zero."""
         with_replicas = set(self.replicated_nonzero())
-        return [w for w in self.all() if w.kind == "DaemonSet" or w in with_replicas]
+        return [w for w in self.all() if w.kind in ("DaemonSet", "Knative Service") or w in with_replicas]
+
+    @cached_per_snapshot
+    def long_running_replicas(self) -> Sequence[Workload]:
+        """Return the `long_running` workloads whose pods are replicas of each other, whoever scales them."""
+        return [w for w in self.long_running() if w.replicated]
 
 
 def is_hook(obj: Object) -> bool:
@@ -279,13 +297,16 @@ def is_recreated_as_hook(obj: Object) -> bool:
 
 
 def _owned_by_knative(workload: Workload) -> bool:
-    """Return whether a Knative Revision owns the workload. Knative scales it itself, down to zero."""
+    """Return whether the workload is a Knative Service or Revision. Knative scales it itself, down to zero."""
     owner = workload.object.controller
-    return owner is not None and owner.kind == "Revision"
+    return owner is not None and owner.kind in ("Revision", "Knative Service")
 
 
 def all_workloads(snapshot: Snapshot) -> list[Workload]:
     """Return all top-level workloads, which excludes ReplicaSets and Jobs that have a controller.
+
+    Custom resources that run a pod template, such as Rollouts, are among them (see `template_owners`). A Deployment
+    that only lends one its template is not. In manifests, it is assumed to be scaled down, as it is after a migration.
 
     In manifests, Helm and Argo CD hooks that do not keep running are excluded too, unless they are Jobs.
     """
@@ -294,10 +315,22 @@ def all_workloads(snapshot: Snapshot) -> list[Workload]:
         objects.extend(snapshot.list_objects(model))
     for owned in (ReplicaSet, ReplicationController, Job):
         # a Deployment's ReplicaSets and a CronJob's Jobs are parts of it
-        objects.extend(candidate for candidate in snapshot.list_objects(owned) if candidate.controller is None)  # type: ignore[misc]
+        objects.extend(candidate for candidate in snapshot.list_objects(owned) if _is_top_level(candidate, snapshot))  # type: ignore[misc]
+    if custom := snapshot.derive(equivalents).values():
+        lenders = (lender for _, lender in custom if lender is not None)
+        idle = {lender.reference for lender in lenders if not snapshot.live or lender.spec.replicas == 0}
+        objects = [obj for obj in objects if obj.reference not in idle] + [deployment for deployment, _ in custom]
     if not snapshot.live:
         objects = [obj for obj in objects if isinstance(obj, Job) or not is_hook(obj)]
     return [snapshot.derive(Workload, obj) for obj in objects]
+
+
+def _is_top_level(obj: Object, snapshot: Snapshot) -> bool:
+    """Return whether it has no controller, or runs the pods of a DeploymentConfig, which is not read from a cluster."""
+    if (controller := obj.controller) is None:
+        return True
+    has_pods = isinstance(obj, ReplicationController) and obj.spec.replicas != 0
+    return has_pods and snapshot.live and controller.kind == "DeploymentConfig"
 
 
 def workloads_by_labels(snapshot: Snapshot) -> LabelIndex[Workload]:

@@ -7,10 +7,11 @@ from functools import partial
 from evenkeel.base.result.cause_codes import CauseCode
 from evenkeel.base.result.matrix import Cause
 from evenkeel.kube.node_matching import HOSTNAME_LABEL, ZONE_LABEL
+from evenkeel.kube.snapshot.views.template_owners import TEMPLATE_OWNERS
 from evenkeel.model.impact import patches
 from evenkeel.model.impact.causes.common import MEMBER_CONTROLS, cluster_cause, scaling_remedy, workload_cause
 from evenkeel.model.simulation.model import Owner
-from evenkeel.model.software import replication, singletons
+from evenkeel.model.software import singletons
 
 TOPOLOGY_KEYS = {"node": HOSTNAME_LABEL, "zone": ZONE_LABEL}
 """The node labels that spread pods over nodes and over zones.
@@ -28,7 +29,7 @@ def single_replica(owner: Owner) -> Cause:
     if owner.workload is None and owner.operator is None:
         return unmanaged_pod(owner)
     # A template owner, such as an Argo Rollout, runs any pod template. Other operators manage replication themselves.
-    if owner.operator is not None and owner.operator.kind not in replication.TEMPLATE_OWNERS:
+    if owner.operator is not None and owner.operator.kind not in TEMPLATE_OWNERS:
         remedy = scaling_remedy(owner, "Add replicas in the operator's resource (three if they need a quorum)")
         return workload_cause(CauseCode.SINGLE_REPLICA, owner, "runs one pod", remedy, *MEMBER_CONTROLS)
     if owner.workload is not None and (risk := singletons.second_replica_risk(owner.workload)):

@@ -12,7 +12,7 @@ from evenkeel.kube.objects.policy import PodDisruptionBudget
 from evenkeel.kube.quantities import InvalidValueError
 from evenkeel.kube.snapshot.snapshot import Snapshot
 from evenkeel.kube.snapshot.views import indexes
-from evenkeel.kube.snapshot.views.budgets import desired_healthy
+from evenkeel.kube.snapshot.views.budgets import NO_LIMIT, desired_healthy, has_limit
 from evenkeel.model.simulation.builders.reading import list_if_readable
 from evenkeel.model.simulation.builders.synthetic import desired_replicas
 from evenkeel.model.simulation.model import Budget, Owner, SimulatedPod
@@ -42,8 +42,8 @@ def _compute(resource: PodDisruptionBudget, pods: Sequence[SimulatedPod], live: 
     not_simulated = 0 if live else minimum - sum(owner.replicas for owner in owners)
     healthy = sum(pod.ready for pod in pods) + not_simulated
     spec = resource.spec
-    if spec.max_unavailable is None and spec.min_available is None:
-        return Budget(resource, healthy, 0, "it sets neither minAvailable nor maxUnavailable")
+    if not has_limit(resource):
+        return Budget(resource, healthy, 0, NO_LIMIT)
     # With maxUnavailable or a percentage, Kubernetes counts the owners' desired replicas instead of the existing pods.
     uses_scale = spec.max_unavailable is not None or isinstance(spec.min_available, str)
     if uses_scale and (problem := _scale_problem(resource, owners)):

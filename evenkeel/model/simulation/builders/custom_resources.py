@@ -7,7 +7,6 @@ resource as its controller. If no adapter describes them, it is a placeholder wi
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
-from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -34,18 +33,10 @@ _RENDERED_KINDS = (delivery.ArgoApplication, delivery.ApplicationSet, delivery.K
 _PLACEHOLDER_LABEL = f"{INTERNAL_PREFIX}placeholder"
 
 
-class _Description(NamedTuple):
-    """The objects that an adapter describes for a resource, and the reference of the workload that they replace."""
-
-    objects: list[Object]
-    replaced: str
-
-
 def with_operands(snapshot: Snapshot) -> Snapshot:
     """Return manifests with the objects that operators would add, or a cluster with its custom workloads.
 
     An adapter is the module that models one operator, and operands are the objects that it describes for a resource.
-    They may replace a workload, as a Rollout does with the Deployment in its `workloadRef`.
 
     Raises:
         Unreadable: The workloads, pods or Services could not be read.
@@ -56,36 +47,31 @@ def with_operands(snapshot: Snapshot) -> Snapshot:
     if not resources:
         return snapshot
     operands: list[Object] = []
-    replaced = set()
     undescribed = []
     for resource in resources:
         described = _describe(resource, snapshot)
-        if isinstance(described, _Description):
-            operands += [obj for obj in described.objects if not _is_defined(obj, snapshot)]
-            replaced.add(described.replaced)
+        if isinstance(described, list):
+            operands += [obj for obj in described if not _is_defined(obj, snapshot)]
         else:
             undescribed.append(_with_error(resource, described) if described else resource)
-    snapshot = _with_objects(snapshot, operands, replaced)
+    snapshot = _with_objects(snapshot, operands)
     placeholders = list(_placeholders(undescribed, snapshot))
     return _with_objects(snapshot, placeholders, {obj.reference for obj in placeholders})
 
 
 def _with_custom_workloads(cluster: Snapshot) -> Snapshot:
-    """Return the cluster with a workload for each custom resource that owns pods without one, such as a Rollout."""
-    resources = [obj for custom in CUSTOM_WORKLOADS.values() for obj in cluster.objects.get(custom.model, ())]
+    """Return the cluster with a workload for each custom resource that owns pods without one, as in CloudNativePG."""
+    models = (custom.model for custom in CUSTOM_WORKLOADS.values())
+    resources = [obj for model in models for obj in cluster.objects.get(model, ()) if _operands(obj) is not None]
     if not resources:
         return cluster
     pods_by_owner = cluster.derive(indexes.pods_by_owner)
     workloads: list[Object] = []
-    replaced = set()
     for resource in resources:
         has_pods = (resource.namespace, resource.kind, resource.name) in pods_by_owner
-        if has_pods and isinstance(described := _describe(resource, cluster), _Description):
-            workloads += [obj for obj in described.objects if isinstance(obj, Deployment | StatefulSet)]
-            replaced.add(described.replaced)
-    # A workload that a resource takes over, as with a Rollout's `workloadRef`, is removed unless it still has pods.
-    running = {f"{kind} {namespace}/{name}" for namespace, kind, name in pods_by_owner}
-    return _with_objects(cluster, workloads, replaced - running)
+        if has_pods and isinstance(described := _describe(resource, cluster), list):
+            workloads += [obj for obj in described if isinstance(obj, Deployment | StatefulSet)]
+    return _with_objects(cluster, workloads)
 
 
 def stands_for_resource(workload: Workload) -> bool:
@@ -118,7 +104,7 @@ def _service_names(resource: Object) -> Sequence[str]:
 def _resources(snapshot: Snapshot) -> Iterator[Object]:
     """Yield the custom resources that create pods, except those that already own a workload or pod in the input.
 
-    The input has such workloads and pods if it is a dump of a cluster.
+    The input has such workloads and pods if it is a dump of a cluster, or if the resource runs its user's pod template.
     """
     candidates = [
         replace(obj, metadata=replace(obj.metadata, namespace=obj.namespace or "default"), unplaced=not obj.namespace)
@@ -135,16 +121,13 @@ def _resources(snapshot: Snapshot) -> Iterator[Object]:
     return (obj for obj in applied.values() if (obj.namespace, obj.kind, obj.name) not in owners)
 
 
-def _describe(resource: Object, snapshot: Snapshot) -> _Description | Exception | None:
+def _describe(resource: Object, snapshot: Snapshot) -> list[Object] | Exception | None:
     """Return what the resource's adapter describes, its error, or None if there is no adapter or it cannot tell."""
     operands = _operands(resource)
     if operands is None:
         return None
     try:
-        objects = [
-            _decode(operand, resource, resource.api_version) for operand in operands.describe(resource, snapshot)
-        ]
-        return _Description(objects, operands.replaced_object(resource))
+        return [_decode(operand, resource, resource.api_version) for operand in operands.describe(resource, snapshot)]
     except Unreadable, msgspec.ValidationError:
         return None
     except LimitError:
@@ -238,7 +221,7 @@ def _is_defined(operand: Object, snapshot: Snapshot) -> bool:
     return existing is not None and existing.reference == operand.reference
 
 
-def _with_objects(snapshot: Snapshot, added: Sequence[Object], removed: Collection[str]) -> Snapshot:
+def _with_objects(snapshot: Snapshot, added: Sequence[Object], removed: Collection[str] = ()) -> Snapshot:
     """Return a copy with more objects, and without the Deployments and Services whose references are `removed`."""
     objects = {model: list(items) for model, items in snapshot.objects.items()}
     for model in (Deployment, Service):

@@ -6,6 +6,7 @@ and the one that the scheduler prefers on an empty cluster.
 
 from __future__ import annotations
 
+import copy
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -23,8 +24,10 @@ from evenkeel.kube.objects.workload import StatefulSet, pod_ordinals
 from evenkeel.kube.snapshot.views.services import POD_INDEX_LABEL, POD_NAME_LABEL
 from evenkeel.kube.snapshot.views.workloads import Workload, all_workloads, is_hook
 from evenkeel.model.scheduling import scheduler
+from evenkeel.model.scheduling.fixed_labels import fixed_labels
 from evenkeel.model.scheduling.placement import with_daemonset_tolerations
 from evenkeel.model.scheduling.pods import PodInfo, Term
+from evenkeel.model.scheduling.spread import single_domain, spread_rules
 from evenkeel.model.scheduling.state import DEFAULT_MAX_PODS, ClusterState, NodeInfo
 from evenkeel.model.simulation.builders import pod_security
 from evenkeel.model.simulation.builders.admission_defaults import with_admission_defaults
@@ -81,6 +84,25 @@ def synthetic_node(name: str, zone: str, topology_keys: Iterable[str], pool: str
     return NodeInfo(node, synthetic=True, labels_known=bool(pool))
 
 
+def _with_fixed_labels(workload: Workload) -> PodSpec:
+    """Return the pod spec so that its replicas share a zone, and each other label, that is fixed for them.
+
+    A made-up node has a value of its own for every label, so a rule over a fixed one would spread the pods. Such a rule
+    gets the label of the made-up pool instead, which is the same on all of the pods' nodes.
+    """
+    fixed = fixed_labels(workload) if workload.effective_replicas > 1 else {}
+    if not fixed or HOSTNAME_LABEL in fixed:
+        return workload.spec
+    spec = workload.spec
+    terms = [rule.term for rule in spread_rules(workload) if single_domain(rule, workload)]
+    if terms := [term for term in terms if term.topology_key not in ZONE_LABELS]:
+        spec, terms = copy.deepcopy((spec, terms))  # the copied terms are those of the copied spec
+        for term in terms:
+            term.topology_key = KARPENTER_CAPACITY_TYPE
+    zones = {key: fixed[key].value for key in ZONE_LABELS if key in fixed}
+    return structs.replace(spec, node_selector=zones | (spec.node_selector or {}))
+
+
 def _for_synthetic_nodes(spec: PodSpec, hosts: Sequence[str], zones: Sequence[str]) -> PodSpec:
     """Return the spec with only those node constraints that matter for failures: one node, one zone, or spot nodes.
 
@@ -133,7 +155,11 @@ def place_manifests(factory: PodFactory, arrangement: Arrangement) -> tuple[Clus
     """
     snapshot = factory.snapshot
     templates = [
-        (workload_owner(workload, min(MAX_SIMULATED_REPLICAS, replicas)), workload.pod_labels, workload.spec)
+        (
+            workload_owner(workload, min(MAX_SIMULATED_REPLICAS, replicas)),
+            workload.pod_labels,
+            _with_fixed_labels(workload),
+        )
         for workload in snapshot.derive(all_workloads)
         if (replicas := desired_replicas(workload)) > 0
     ]

@@ -6,29 +6,27 @@ Source: Argo Rollouts documentation, "Canary Deployment Strategy" and "BlueGreen
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
-from functools import partial
 from math import inf
-
-import msgspec
 
 from evenkeel.kube import unstructured
 from evenkeel.kube.objects.base import CustomResource
 from evenkeel.kube.objects.delivery import ArgoRollout
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.objects.workload import Deployment
 from evenkeel.kube.quantities import PERCENT, resolve_int_or_percent
-from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot.views.template_owners import (
+    ROLLOUT_REVISION_LABEL,
+    lending_workload,
+    rollout_as_deployment,
+    starts_second_set,
+)
 from evenkeel.model.simulation.adapters import Operator, ResourceKind
 from evenkeel.model.simulation.controllers.deployment import ReplicaSetController, blue_green_update, rolling_update
-from evenkeel.model.simulation.custom_workloads import CustomWorkload, DeploymentReader
+from evenkeel.model.simulation.custom_workloads import CustomWorkload
 from evenkeel.model.simulation.engine import Process, Simulation
 from evenkeel.model.simulation.model import Owner
-from evenkeel.model.simulation.operands import Manifest, Operands, manifest
 from evenkeel.model.simulation.timeline import Obstacle, ObstacleKind
 
 DEFAULT_BOUND = "25%"
-REVISION_LABEL = "rollouts-pod-template-hash"
 MAX_TESTED_PAUSE_S = 60.0  # the rollback of a test revision takes the same steps, and has a time limit
 _UNITS_S = {"": 1, "s": 1, "m": 60, "h": 3600}
 
@@ -45,7 +43,7 @@ class ArgoRollouts(ReplicaSetController):
             return
         strategy = unstructured.mapping(owner.resource_spec, "strategy")
         canary = unstructured.mapping(strategy, "canary")
-        if _starts_second_set(strategy):
+        if starts_second_set(strategy):
             yield from blue_green_update(simulation, owner)
             return
         if "stableService" in canary:
@@ -63,58 +61,16 @@ def _bound(value: object, replicas: int, *, up: bool) -> int:
     return resolve_int_or_percent(DEFAULT_BOUND, replicas, up=up)
 
 
-def _spec(rollout: CustomResource, read_deployment: DeploymentReader) -> Manifest:
-    """Return the spec of a Deployment with these pods. The template is the Rollout's own, or that in `workloadRef`."""
-    spec = {name: rollout.spec.get(name) for name in ("replicas", "selector", "minReadySeconds", "template")}
-    if _referenced_workload(rollout):
-        deployment = read_deployment(unstructured.text(rollout.spec, "workloadRef.name"))
-        spec["template"] = None
-        if deployment is not None and unstructured.text(rollout.spec, "workloadRef.kind") == "Deployment":
-            spec["template"] = msgspec.to_builtins(deployment.spec.template)
-            spec["selector"] = spec["selector"] or msgspec.to_builtins(deployment.spec.selector)
-    if not spec["template"]:
-        raise Unreadable(f"the pod template of {rollout.reference} was not found")
-    return spec
-
-
-def _describe(rollout: CustomResource, snapshot: Snapshot) -> Iterator[Manifest]:
-    """Yield a Deployment that stands for the Rollout, with the revision label that Argo Rollouts adds to its pods."""
-    spec = _spec(rollout, partial(snapshot.get_object, Deployment, rollout.namespace))
-    labels = unstructured.mapping(spec["template"], "metadata.labels") | {REVISION_LABEL: rollout.name}
-    metadata = unstructured.mapping(spec["template"], "metadata") | {"labels": labels}
-    spec["template"] = unstructured.mapping(spec["template"]) | {"metadata": metadata}
-    yield manifest(rollout, "apps/v1", "Deployment", spec)
-
-
-def _equivalent(rollout: CustomResource, read_deployment: DeploymentReader) -> Manifest:
-    """Return the Rollout as a Deployment. Its pods count as updated only once their revision is promoted."""
-    strategy = unstructured.mapping(rollout.spec, "strategy")
-    bounds = {name: unstructured.get_nested(strategy, f"canary.{name}") for name in ("maxSurge", "maxUnavailable")}
-    if _starts_second_set(strategy):
-        bounds = {"maxSurge": "100%", "maxUnavailable": 0}
-    spec = _spec(rollout, read_deployment) | {"strategy": {"rollingUpdate": bounds}}
-    spec["paused"] = rollout.spec.get("paused") is True
-    counts = ("replicas", "readyReplicas", "availableReplicas", "updatedReplicas", "observedGeneration")
-    status = {name: unstructured.integer(rollout.status, name) for name in counts}
-    if rollout.status.get("stableRS") != rollout.status.get("currentPodHash"):
-        status["updatedReplicas"] = 0
-    return manifest(rollout, "apps/v1", "Deployment", spec) | {"status": status}
-
-
-def _starts_second_set(strategy: Manifest) -> bool:
-    return "blueGreen" in strategy or "trafficRouting" in unstructured.mapping(strategy, "canary")
-
-
 def _owner_name(pod: Pod) -> str:
     """Return the name of the Rollout after which the pod's ReplicaSet is named, or an empty string."""
     name, _, revision = pod.controller.name.rpartition("-") if pod.controller else ("", "", "")
-    return name if revision == pod.labels.get(REVISION_LABEL) else ""
+    return name if revision == pod.labels.get(ROLLOUT_REVISION_LABEL) else ""
 
 
 def _rollout_obstacle(rollout: CustomResource) -> str:
     """Return why a test revision might not be promoted soon and without a person, or an empty string."""
-    if _referenced_workload(rollout):
-        return f"takes its pod template from {_referenced_workload(rollout)}"
+    if lending_workload(rollout):
+        return f"takes its pod template from {lending_workload(rollout)}"
     canary = unstructured.mapping(rollout.spec, "strategy.canary")
     blue_green = unstructured.mapping(rollout.spec, "strategy.blueGreen")
     steps = unstructured.mappings(canary, "steps")
@@ -136,22 +92,15 @@ def _pause_s(duration: str) -> float:
     return int(match[1]) * _UNITS_S[match[2]] if match else inf
 
 
-def _referenced_workload(rollout: CustomResource) -> str:
-    """Return the workload in `workloadRef`. It is assumed to be scaled down, as it is after a migration."""
-    name = unstructured.text(rollout.spec, "workloadRef.name")
-    return f"{unstructured.text(rollout.spec, 'workloadRef.kind')} {rollout.namespace}/{name}" if name else ""
-
-
 _ROLLOUT = ResourceKind(
     "argoproj.io",
     "Rollout",
     ArgoRollouts(),
-    Operands(_describe, _referenced_workload),
     workload=CustomWorkload(
         model=ArgoRollout,
-        equivalent=_equivalent,
+        equivalent=rollout_as_deployment,
         owner_name=_owner_name,
-        moving_label=REVISION_LABEL,
+        moving_label=ROLLOUT_REVISION_LABEL,
         rollout_obstacle=_rollout_obstacle,
     ),
 )

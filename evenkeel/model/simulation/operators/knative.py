@@ -7,10 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-import msgspec
-
 from evenkeel.kube.objects.knative import KnativeService
 from evenkeel.kube.snapshot.snapshot import Snapshot, Unreadable
+from evenkeel.kube.snapshot.views.template_owners import KNATIVE_SERVICE_LABEL, equivalents
 from evenkeel.model.simulation import operands
 from evenkeel.model.simulation.adapters import Operator, ResourceKind
 from evenkeel.model.simulation.controllers.deployment import ReplicaSetController, blue_green_update
@@ -19,8 +18,6 @@ from evenkeel.model.simulation.model import Owner
 from evenkeel.model.simulation.operands import Manifest, Operands
 
 GROUP = "serving.knative.dev"
-DRAIN_S = 30
-"""The seconds for which the queue proxy keeps a terminating pod serving."""
 
 
 class Knative(ReplicaSetController):
@@ -31,29 +28,10 @@ class Knative(ReplicaSetController):
 
 
 def _describe(service: KnativeService, snapshot: Snapshot) -> Iterator[Manifest]:
-    """Yield the pods of the latest Revision while it gets requests: its minimum scale, and at least one.
-
-    Source: Knative documentation, "Configuring scale bounds".
-    """
-    template = service.spec.template
-    if not template.spec.containers:
-        raise Unreadable(f"{service.reference} has no containers")
-    if any(
-        key.startswith("run.googleapis.com/") for key in (*service.annotations, *(template.metadata.annotations or ()))
-    ):
-        raise Unreadable(f"{service.reference} is for Cloud Run, which does not run it on the nodes of a cluster")
-    selector = {"serving.knative.dev/service": service.name}
-    spec = msgspec.to_builtins(template.spec)
-    # Knative's queue proxy is not added as a container. Its probe and its drain time become defaults of the first one.
-    queue_proxy = {
-        "readinessProbe": {"tcpSocket": {"port": 8012}},
-        "lifecycle": {"preStop": {"sleep": {"seconds": DRAIN_S}}},
-    }
-    spec["containers"][0] = queue_proxy | spec["containers"][0]
-    pods = {"metadata": {"labels": (template.metadata.labels or {}) | selector}, "spec": spec}
-    replicas = max(1, operands.count(service.setting("min-scale", "minScale") or None, "", 0))
-    yield operands.manifest(service, "apps/v1", "Deployment", {"replicas": replicas, "template": pods})
-    yield operands.service(service, "", selector, 80)
+    """Yield the Service in front of its pods, which are a workload of the snapshot already."""
+    if service.reference not in snapshot.derive(equivalents):
+        raise Unreadable(f"the pods of {service.reference} are not known")
+    yield operands.service(service, "", {KNATIVE_SERVICE_LABEL: service.name}, 80)
 
 
 OPERATOR = Operator(

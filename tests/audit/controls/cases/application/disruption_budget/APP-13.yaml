@@ -27,6 +27,19 @@ cases:
         disruptionsAllowed: 0
     taken: 2026-01-01T12:00:00+00:00
 
+  # The controller expects no pod then, and so allows no disruption
+  fails-no-number:
+    change:
+      PodDisruptionBudget shop/web spec.minAvailable: null
+    finds: PodDisruptionBudget shop/web spec.maxUnavailable None
+
+  fails-no-number-in-a-cluster:
+    change:
+      PodDisruptionBudget shop/web spec.minAvailable: null
+      PodDisruptionBudget shop/web status: {expectedPods: 0, currentHealthy: 3, disruptionsAllowed: 0}
+    taken: 2026-01-01T12:00:00+00:00
+    finds: PodDisruptionBudget shop/web spec.maxUnavailable None
+
   # 1 % of 2 is 0.02, and rounds up: one pod may go
   passes-percentage-rounds-up:
     change:

@@ -33,10 +33,10 @@ cases:
       PodDisruptionBudget shop/web spec.maxUnavailable: 2
     finds: PodDisruptionBudget shop/web spec.maxUnavailable 2
 
-  fails-no-number:
+  # It blocks every eviction, which APP-13 reports
+  passes-no-number:
     change:
       PodDisruptionBudget shop/web spec: {unhealthyPodEvictionPolicy: AlwaysAllow, selector: {matchLabels: {app: web}}}
-    finds: PodDisruptionBudget shop/web spec.minAvailable None
 
   fails-none-must-stay:
     change:
