@@ -10,7 +10,10 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: evenkeel
-  labels: {app.kubernetes.io/managed-by: evenkeel, pod-security.kubernetes.io/enforce: restricted}
+  labels:
+    app.kubernetes.io/managed-by: evenkeel
+    evenkeel.dev/made-by-run: "false" # so that no run deletes it, even if one has created it
+    pod-security.kubernetes.io/enforce: restricted
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -171,7 +171,7 @@ def steady(cluster: Cluster, within_s: float = 180.0) -> Condition:
     troubles: list[str] = []
     for _ in attempts(within_s, every_s=0.2):
         troubles = context.health_problems()
-        if run_namespace.created_by_a_run(context.rest):  # its watchdog is about to remove it
+        if run_namespace.is_temporary(context.rest):  # its watchdog is about to remove it
             troubles.append(f"namespace {run_namespace.NAMESPACE} of an earlier run is there")
         troubles += [f"namespace {name} is still being deleted" for name in _leaving(context.rest)]
         if not troubles:

@@ -84,7 +84,6 @@ def test_the_charts_night_has_the_rights_for_faults_and_for_a_journey(lab: Lab, 
         "journeys": ["tests/journeys.py::browse"],
     }
     options = ["--set=chaos.enabled=true,chaos.tests=our-tests", f"--set-json=policy={json.dumps(policy)}"]
-    # An earlier run may have left the namespace `evenkeel`.
-    log = job_log(lab, kubectl, "evenkeel-chaos", 1200, "--take-ownership", *options)
+    log = job_log(lab, kubectl, "evenkeel-chaos", 1200, *options)
     assert "fault 1: " in log, log
     assert "needs more rights" not in log, log

@@ -18,7 +18,7 @@ from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.safety import lever, records, run_namespace
 from evenkeel.chaos.safety.rollback import rollback_action
-from evenkeel.chaos.safety.run_namespace import NAMESPACE, created_by_a_run
+from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.admission import DRY_RUN
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.cluster import VersionedLease
@@ -310,7 +310,7 @@ def delete_run_namespace(cluster: Cluster) -> None:
     # Another run that holds the Lease may still need its access to the nodes.
     if lease is None or _age_s(lease) >= _duration_s(lease):
         cluster.disconnect_nodes()
-    if not created_by_a_run(rest) or records.exist(rest, NAMESPACE) or lever.is_pulled_in(rest, NAMESPACE):
+    if not run_namespace.is_temporary(rest) or records.exist(rest, NAMESPACE) or lever.is_pulled_in(rest, NAMESPACE):
         return
     cleanup_lease = RunLease(rest, f"{CLEANUP_HOLDER_PREFIX}{secrets.token_hex(4)}")
     try:

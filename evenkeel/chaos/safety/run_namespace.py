@@ -1,10 +1,13 @@
 """Evenkeel's own namespace in a cluster, which holds the run's Lease, its probe pods and the prober's writes.
 
 A run creates it if it is missing, and then deletes it after the last experiment. If it already exists, as with
-deploy/rbac/disruptor.yaml, no permission to create namespaces is needed.
+deploy/rbac/disruptor.yaml, no permission to create namespaces is needed. The Helm chart may be installed while a
+run's namespace exists, which then stays.
 """
 
 from __future__ import annotations
+
+from http import HTTPStatus
 
 import msgspec
 
@@ -12,11 +15,13 @@ from evenkeel.chaos.safety.preflight import Permission, allow
 from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.kube import managed_namespace
 from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.objects.base import Object
 from evenkeel.kube.raw import Page
 from evenkeel.kube.rest import Rest, RestError, resource_path
 
 NAMESPACE = "evenkeel"
 RUN_LABEL = "evenkeel.dev/run"
+CHART_LABEL, CHART_NAME = "app.kubernetes.io/name", "evenkeel"
 CONFIG_MAPS_PATH = resource_path("configmaps", NAMESPACE)
 DELETE_BATCH_SIZE = 500  # objects deleted by one request
 MAX_DELETE_BATCHES = 1_000
@@ -37,19 +42,29 @@ def create(rest: Rest, timeout_s: float = 60.0) -> None:
 
 
 def permissions(rest: Rest) -> tuple[Permission, ...]:
-    """Return the permissions needed to create and delete the namespace: none if it exists and no run created it."""
+    """Return the permissions needed to create and delete the namespace: none if it exists and is there to stay."""
     existing = managed_namespace.find(rest, NAMESPACE)
-    if existing is not None and not managed_namespace.created_by_run(existing):
+    if existing is not None and (not managed_namespace.created_by_run(existing) or _is_used_by_chart(rest)):
         return ()
     return (Permission("create", "namespaces"), Permission("delete", "namespaces", name=NAMESPACE))
 
 
-def created_by_a_run(rest: Rest) -> bool:
-    """Return whether the namespace exists, is not terminating, and was created by a run. Raises `RestError`."""
+def is_temporary(rest: Rest) -> bool:
+    """Return whether the namespace exists, and is for the last run to delete. Raises `RestError`."""
     existing = managed_namespace.find(rest, NAMESPACE)
-    return (
-        existing is not None and managed_namespace.created_by_run(existing) and not existing.metadata.deletion_timestamp
-    )
+    if existing is None or existing.metadata.deletion_timestamp:
+        return False
+    return managed_namespace.created_by_run(existing) and not _is_used_by_chart(rest)
+
+
+def _is_used_by_chart(rest: Rest) -> bool:
+    try:
+        found = rest.items(CONFIG_MAPS_PATH, Object, {"labelSelector": f"{CHART_LABEL}={CHART_NAME}"})
+    except RestError as error:
+        if error.status != HTTPStatus.FORBIDDEN:  # preflight names that permission
+            raise
+        return False
+    return any(config_map.labels.get(CHART_LABEL) == CHART_NAME for config_map in found)
 
 
 @rollback_action("delete-probe-config-maps")

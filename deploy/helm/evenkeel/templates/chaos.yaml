@@ -72,6 +72,14 @@ metadata:
   annotations: {{ toYaml . | nindent 4 }}
   {{- end }}
 {{- if ne .Release.Namespace "evenkeel" }}
+{{- /* A run may have created the namespace, and may be using it. Helm can't adopt it, and must not delete it. */}}
+{{- $existing := get (lookup "v1" "Namespace" "" "evenkeel") "metadata" | default dict }}
+{{- if $existing.deletionTimestamp }}
+{{- fail "the namespace evenkeel is being deleted, as after a run: retry when `kubectl wait --for=delete namespace/evenkeel` has returned" }}
+{{- end }}
+{{- $owner := $existing.annotations | default dict }}
+{{- $isOwn := and (eq (get $owner "meta.helm.sh/release-name") .Release.Name) (eq (get $owner "meta.helm.sh/release-namespace") .Release.Namespace) }}
+{{- if or (not $existing) $isOwn }}
 ---
 # A Lease in this namespace allows only one run at a time.
 apiVersion: v1
@@ -81,6 +89,15 @@ metadata:
   labels:
     app.kubernetes.io/managed-by: evenkeel
     pod-security.kubernetes.io/enforce: restricted
+{{- end }}
+---
+# No run deletes the namespace, and with it the night's roles, while it holds a ConfigMap of the chart.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-keeps-namespace
+  namespace: evenkeel
+  labels: {{ include "evenkeel.labels" . | nindent 4 }}
 {{- end }}
 {{ include "evenkeel.rbac" (dict "root" . "file" "files/disruptor.yaml" "role" "disruptor" "evidence" true) }}
 {{- $planned := list }}
