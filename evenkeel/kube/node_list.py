@@ -22,7 +22,7 @@ Fetch = Callable[[Mapping[str, str]], list[Node]]
 
 
 class NodeList:
-    """All nodes. Only those that are `followed`, unhealthy or of the control plane are sure to be current."""
+    """All nodes. Only those that are `followed`, unhealthy or no workers are sure to be current."""
 
     def __init__(self, followed: set[str] | None = None) -> None:
         self.followed = set() if followed is None else followed
@@ -43,7 +43,7 @@ class NodeList:
         """Raises what `fetch` raises."""
         with self._lock:
             followed = self.followed.copy()
-            watched = (node for node in self._nodes.values() if node.control_plane or not _is_in_service(node))
+            watched = (node for node in self._nodes.values() if not node.is_worker or not _is_in_service(node))
             names = sorted({node.name for node in watched} | (followed & self._hostnames.keys()))
             hostnames = [self._hostnames[name] for name in names]
             has_new_name = bool(followed - self._hostnames.keys() - self._sought)

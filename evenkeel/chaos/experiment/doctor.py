@@ -177,7 +177,7 @@ class _Examination:
     @cached_property
     def _workers(self) -> list[Node]:
         ready = (node for node in self._context.nodes() if node.ready)
-        return [node for node in ready if not (node.control_plane or node.is_virtual or node.is_for_prerequisites)]
+        return [node for node in ready if node.is_worker and not (node.is_virtual or node.is_for_prerequisites)]
 
     @cached_property
     def _power_refusals(self) -> list[Refusal]:

@@ -36,7 +36,7 @@ def machines(context: ExperimentContext) -> str:
 
 
 def two_workers(context: ExperimentContext) -> str:
-    count = sum(not (node.control_plane or node.is_virtual) for node in context.nodes())
+    count = sum(node.is_worker and not node.is_virtual for node in context.nodes())
     return "" if count > 1 else f"the cluster has {count} worker(s), and needs two"
 
 

@@ -21,7 +21,8 @@ from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.victim import NotApplicableError, NoVictimError, Victim
 from evenkeel.chaos.history.recovery_step import RecoveryStep
 from evenkeel.chaos.safety.blast_radius import Effect, Footprint, read_pods
-from evenkeel.chaos.safety.preflight import Refusal, require_etcd_quorum, require_surviving_nodes
+from evenkeel.chaos.safety.etcd_quorum import require_etcd_quorum
+from evenkeel.chaos.safety.preflight import Refusal, require_surviving_nodes
 from evenkeel.chaos.safety.rollback import Rollback, rollback, rollback_action
 from evenkeel.kube.cached import CachedList
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
@@ -38,7 +39,7 @@ def busiest_worker(context: ExperimentContext) -> Victim:
     hosts = [pod.spec.node_name for pod in context.app_pods() if pod.ready]
     # A run that is confined to one namespace does not read nodes, so every host counts as a worker.
     nodes = [] if context.cluster.confined_to else context.nodes()
-    workers = set(hosts) if context.cluster.confined_to else {node.name for node in nodes if not node.control_plane}
+    workers = set(hosts) if context.cluster.confined_to else {node.name for node in nodes if node.is_worker}
     virtual = {node.name for node in nodes if node.is_virtual}
     pod_counts = Counter(host for host in hosts if host in workers)
     if not pod_counts:

@@ -83,10 +83,11 @@ class ClusterState(msgspec.Struct, kw_only=True):
 
     @classmethod
     def read(cls, rest: Rest, nodes: list[Node] | None = None) -> ClusterState:
-        selector = f"tier=control-plane,component in ({','.join(CONTROL_PLANE_COMPONENTS)})"
+        selector = f"component in ({','.join(CONTROL_PLANE_COMPONENTS)})"
+        pods = rest.items("/api/v1/namespaces/kube-system/pods", Pod, {"labelSelector": selector})
         return cls(
             nodes=rest.items("/api/v1/nodes", Node) if nodes is None else nodes,
-            control_plane=rest.items("/api/v1/namespaces/kube-system/pods", Pod, {"labelSelector": selector}),
+            control_plane=[pod for pod in pods if pod.static or pod.labels.get("tier") == "control-plane"],
         )
 
     def without(self, nodes: Collection[str]) -> ClusterState:
@@ -155,32 +156,24 @@ def _not_ready(conditions: Iterable[base.Condition | Condition] | None) -> str:
     return f"not Ready since {since}" if since else "not Ready"
 
 
-def require_etcd_quorum(cluster_state: ClusterState, lost: Iterable[str]) -> list[Refusal]:
-    members = cluster_state.component("etcd")
-    gone = set(lost)
-    remaining = sum(member.ready and member.spec.node_name not in gone for member in members)
-    needed = len(members) // 2 + 1
-    if not members or remaining >= needed:
-        return []
-    observed = f"only {remaining} would be healthy without {', '.join(sorted(gone))}, but a quorum needs {needed}"
-    advice = "the API server could no longer write: use a cluster with more members, or another fault"
-    return [Refusal(f"etcd ({len(members)} members)", observed, advice)]
-
-
 def require_surviving_nodes(cluster_state: ClusterState, lost: Iterable[str], least: int = 1) -> list[Refusal]:
-    """Refuse to leave fewer than `least` Ready nodes of a role. Workers and control-plane nodes count separately."""
+    """Refuse to leave fewer than `least` Ready nodes of a role. Each role counts separately."""
     gone = set(lost)
     refusals: list[Refusal] = []
-    for role in {node.control_plane for node in cluster_state.nodes if node.name in gone}:
-        peers = [node for node in cluster_state.nodes if node.control_plane == role and not node.is_for_prerequisites]
+    for role in sorted({_role(node) for node in cluster_state.nodes if node.name in gone}):
+        peers = [node for node in cluster_state.nodes if _role(node) == role and not node.is_for_prerequisites]
         if not all(node.is_virtual for node in peers if node.name in gone):  # a virtual node takes no machine's pods
             peers = [node for node in peers if not node.is_virtual]
         remaining = sum(node.ready and node.name not in gone for node in peers)
         if remaining < least:
-            object_ = f"{'control-plane' if role else 'worker'} nodes ({len(peers)})"
+            object_ = f"{role} nodes ({len(peers)})"
             advice = f"at least {least} must stay Ready: use a larger cluster, or a fault that doesn't stop nodes"
             refusals.append(Refusal(object_, f"{remaining} would be Ready without {', '.join(sorted(gone))}", advice))
     return refusals
+
+
+def _role(node: Node) -> str:
+    return node.role if node.control_plane or node.is_worker else "etcd"
 
 
 def budget_violations(read_budgets: Sequence[PodDisruptionBudget], pods: Sequence[Pod]) -> list[Refusal]:

@@ -52,6 +52,8 @@ class NodeStatus(Status):
 
 PREREQUISITE_LABEL = "evenkeel.dev/prerequisite"  # on kind, of the prerequisites' pods and of their node
 CONTROL_PLANE_LABELS = ("node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master")
+ETCD_LABEL = "node-role.kubernetes.io/etcd"  # k3s, RKE and RKE2
+WORKER_LABEL = "node-role.kubernetes.io/worker"
 ZONE_LABELS = ("topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/zone")
 
 
@@ -71,6 +73,16 @@ class Node(Object):
     def control_plane(self) -> bool:
         """Whether the node has a control-plane role label."""
         return any(label in self.labels for label in CONTROL_PLANE_LABELS)
+
+    @property
+    def has_etcd_role(self) -> bool:
+        """Whether the node's role labels say that it runs a member of etcd."""
+        return self.labels.get(ETCD_LABEL, "false") != "false"
+
+    @property
+    def is_worker(self) -> bool:
+        """Whether the node is there for applications, and not for the control plane or for etcd alone."""
+        return not self.control_plane and (not self.has_etcd_role or WORKER_LABEL in self.labels)
 
     @property
     def is_virtual(self) -> bool:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from evenkeel.chaos.safety import preflight
+from evenkeel.chaos.safety.etcd_quorum import require_etcd_quorum
 from evenkeel.chaos.safety.preflight import ClusterState
 from evenkeel.kube.objects.base import Condition, Metadata
 from evenkeel.kube.objects.cluster import Node, NodeSpec, NodeStatus
@@ -86,14 +87,10 @@ def test_a_control_plane_pod_not_ready_is_refused_by_name() -> None:
 def test_a_fault_that_would_cost_etcd_its_majority_is_refused(
     control_planes: int, unhealthy: tuple[str, ...], lost: list[str], refused: bool
 ) -> None:
-    refusals = preflight.require_etcd_quorum(cluster_state(control_planes, unhealthy_etcd=unhealthy), lost)
+    refusals = require_etcd_quorum(cluster_state(control_planes, unhealthy_etcd=unhealthy), lost)
     assert bool(refusals) is refused
     if refusals:
         assert f"quorum needs {control_planes // 2 + 1}" in refusals[0].observed
-
-
-def test_quorum_is_not_checked_when_no_etcd_pods_are_visible() -> None:
-    assert preflight.require_etcd_quorum(ClusterState(nodes=[node("worker-1")], control_plane=[]), ["worker-1"]) == []
 
 
 def test_fault_on_the_last_node_of_a_role_is_refused() -> None:

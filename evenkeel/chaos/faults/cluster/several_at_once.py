@@ -22,6 +22,7 @@ from evenkeel.chaos.history.node_replacement import VictimNodes
 from evenkeel.chaos.history.observer import NODES
 from evenkeel.chaos.result import Check, checked
 from evenkeel.chaos.safety.blast_radius import Effect, Footprint
+from evenkeel.chaos.safety.etcd_quorum import require_etcd_quorum
 from evenkeel.chaos.safety.preflight import Permission, Refusal, require_surviving_nodes
 from evenkeel.chaos.safety.rollback import Rollback
 from evenkeel.kube.clusters.cluster import Capability
@@ -39,7 +40,8 @@ def require_spare_nodes(context: ExperimentContext, victim: Victim) -> list[Refu
     if victim.variant == PAIR_VARIANT:
         return node_failures.require_spare_nodes(context, victim)
     cluster_state = context.cluster_state()
-    return [refusal for node in victim.nodes for refusal in require_surviving_nodes(cluster_state, [node])]
+    safeguards = (require_etcd_quorum, require_surviving_nodes)
+    return [refusal for node in victim.nodes for require in safeguards for refusal in require(cluster_state, [node])]
 
 
 def footprints(context: ExperimentContext, victim: Victim) -> list[Footprint]:
@@ -112,7 +114,7 @@ class SeveralAtOnce(Fault):
             worker = node_failures.busiest_worker(context).name
             pair = node_failures.nodes_with_leaders(context, [leader, worker], leader, "Nodes")
             return msgspec.structs.replace(node_failures.with_lost_replica_count(context, pair), variant=variant)
-        nodes = tuple(sorted(node.name for node in context.nodes() if not (node.control_plane or node.is_virtual)))
+        nodes = tuple(sorted(node.name for node in context.nodes() if node.is_worker and not node.is_virtual))
         return Victim("Nodes", ", ".join(nodes), nodes=nodes, reason="one after the other", variant=variant)
 
     def inject(self, context: ExperimentContext, victim: Victim) -> None:

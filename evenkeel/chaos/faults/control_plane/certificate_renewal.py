@@ -19,7 +19,8 @@ from evenkeel.chaos.faults.node_files import shell
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.safety.preflight import Refusal, require_etcd_quorum
+from evenkeel.chaos.safety.etcd_quorum import require_etcd_quorum
+from evenkeel.chaos.safety.preflight import Refusal
 from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
 
 # The API server's clients restart first, and then the API server itself. etcd restarts last, while it has no client.

@@ -22,7 +22,8 @@ from evenkeel.chaos.faults.observation import Observation
 from evenkeel.chaos.faults.victim import NoVictimError, Victim
 from evenkeel.chaos.history.leases import Leadership
 from evenkeel.chaos.history.observer import Poller
-from evenkeel.chaos.safety.preflight import Refusal, require_etcd_quorum
+from evenkeel.chaos.safety.etcd_quorum import require_etcd_quorum
+from evenkeel.chaos.safety.preflight import Refusal
 from evenkeel.kube.clusters.cluster import CONTROL_PLANE, Cluster, ClusterError, Unsupported
 
 LEADER_OBSERVATION_KEY = "etcd/leader"

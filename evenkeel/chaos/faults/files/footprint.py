@@ -66,7 +66,7 @@ def footprints(rest: Rest, activities: Iterable[Activity]) -> list[Footprint]:
     )
     if cordoned:
         nodes = rest.items("/api/v1/nodes", Node)
-        workers = [node for node in nodes if not node.control_plane] or nodes
+        workers = [node for node in nodes if node.is_worker] or nodes
         if combined.covers_nodes({node.name for node in workers} - cordoned):
             raise ClusterError("the file cordons every worker node, so no pod of the cluster could be replaced")
     return [combined, *surging] if removing_pods else surging

@@ -16,11 +16,6 @@ from evenkeel.chaos.faults.observers import Steps
 from evenkeel.chaos.faults.systems import stateful
 from evenkeel.chaos.faults.victim import Victim
 from evenkeel.chaos.result import Check, checked
-from evenkeel.chaos.safety.preflight import Refusal, require_surviving_nodes
-
-
-def require_remaining_nodes(context: ExperimentContext, victim: Victim) -> list[Refusal]:
-    return require_surviving_nodes(context.cluster_state(), victim.nodes)
 
 
 def leader_node_changed(victim: Victim, before: Evidence, after: Evidence) -> bool:
@@ -47,7 +42,7 @@ def check_members_rejoin(context: ExperimentContext, victim: Victim, limit_s: fl
 
 
 DISRUPTION = FaultDisruption(
-    safeguards=(stateful.require_majority, require_remaining_nodes), footprints=node_failures.node_footprints
+    safeguards=(stateful.require_majority, node_failures.require_spare_nodes), footprints=node_failures.node_footprints
 )
 OBSERVERS = (
     *stateful.OBSERVERS,

@@ -61,7 +61,7 @@ class DrainNode(Fault):
             return shipped.tagged(node_failures.chosen_node(context))
         busiest = node_failures.busiest_worker(context)
         hosts = {pod.spec.node_name for pod in app_pods.ready_pods(context)}
-        workers = [node.name for node in context.nodes() if node.name in hosts and not node.control_plane]
+        workers = [node.name for node in context.nodes() if node.name in hosts and node.is_worker]
         others = (
             node_failures.with_lost_replica_count(context, Victim("Node", name, nodes=(name,))) for name in workers
         )
