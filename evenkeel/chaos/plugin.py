@@ -5,8 +5,10 @@ Every result is attached to its test as `("evenkeel.experiment", {...})`, an ent
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import nullcontext, suppress
+from functools import partial
 from typing import TYPE_CHECKING
 
 import pytest
@@ -14,6 +16,7 @@ import pytest
 from evenkeel.audit.fixture_names import control_fixture, full_name
 from evenkeel.audit.options import OPTIONS
 from evenkeel.audit.plugin import get_session
+from evenkeel.base import progress
 from evenkeel.base.wording import one_line
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
 
@@ -23,6 +26,8 @@ if TYPE_CHECKING:
     from evenkeel.chaos.result import Result
 
 EXPERIMENT_REPORT_PROPERTY = "evenkeel.experiment"
+RESERVATION_KEY: pytest.StashKey[Settings] = pytest.StashKey()
+"""The settings whose Lease a night takes at its start, so that no other run begins while its controls are evaluated."""
 DISRUPTION_NOT_ALLOWED = "experiments change the cluster: permit them with --allow-disruption"
 NO_NIGHT = (
     ". To test your services, name their namespace with --namespace, or under `night.namespaces` in evenkeel.yaml; "
@@ -66,7 +71,7 @@ def refuse_xdist(config: pytest.Config) -> None:
 
 
 def pytest_sessionstart(session: pytest.Session) -> None:
-    """Check `--data`, and that no other run disrupts the cluster. This comes before the recorder writes any file.
+    """Check `--data`, and wait until no other run is in the way. This comes before the recorder writes any file.
 
     Raises:
         pytest.UsageError: `--data` names no supported system, or another run is in progress.
@@ -89,10 +94,15 @@ def _prepare_start(cluster: Cluster, config: pytest.Config) -> None:
     from evenkeel.chaos.experiment.steps import preparation
     from evenkeel.chaos.safety.lease import LeaseBusyError
 
+    reserved = config.stash.get(RESERVATION_KEY, None)
     try:
-        with suppress(ValueError):  # an invalid option is reported once the tests are collected
-            preparation.prepare_start(settings_from_options(cluster, config))
-        runner.refuse_if_busy(cluster)
+        with (
+            suppress(ValueError),  # an invalid option is reported once the tests are collected
+            nullcontext() if progress.is_shown() else progress.reporting_to(partial(print, file=sys.stderr)),
+        ):
+            settings = reserved or settings_from_options(cluster, config)
+            config.add_cleanup(partial(runner.clean_up, settings))
+            preparation.wait_for_turn(settings, reserve=reserved is not None)
     except (LeaseBusyError, ClusterError) as error:
         raise pytest.UsageError(
             f"{error}. A read-only run, without --allow-disruption, is possible at any time"

@@ -79,8 +79,8 @@ def build_settings(**values: Any) -> Settings:
 def experiment_session(settings: Settings, *, allowed: bool) -> Iterator[None]:
     """Prepare the cluster for experiments, and clean up after the last one.
 
-    `allowed` says that the cluster may be changed. Only then does this refuse a cluster that is stopped or that another
-    run is using, heal dead runs, and clean up. Invalid input and cluster errors end the command with a one-line message
+    `allowed` says that the cluster may be changed. Only then does this refuse a cluster that is stopped, wait for
+    another run, heal dead runs, and clean up. Invalid input and cluster errors end the command with a one-line message
     and exit code 4.
     """
     from evenkeel.base import progress
@@ -105,17 +105,21 @@ def experiment_session(settings: Settings, *, allowed: bool) -> Iterator[None]:
                 find(settings.data_url)  # raises if the URL is not supported
             cluster = settings.open_cluster()
             runner.check_reachable(cluster)
-            if allowed:
-                preparation.prepare_start(settings)
-                runner.refuse_if_busy(cluster)
             connected = True
+            if allowed:
+                with progress.reporting_to(_show_progress):
+                    preparation.wait_for_turn(settings)
             if traffic := traffic_preflight.check(settings):
                 print_stderr(wrap_to_terminal(f"traffic during each fault: {traffic}", hanging=2))
-            with progress.reporting_to(lambda line: print_stderr(wrap_to_terminal(line, hanging=6))):
+            with progress.reporting_to(_show_progress):
                 yield
     finally:
         if connected and allowed:
             runner.clean_up(settings)
+
+
+def _show_progress(line: str) -> None:
+    print_stderr(wrap_to_terminal(line, hanging=6))
 
 
 def record_dependencies(settings: Settings, result: Result) -> None:

@@ -25,7 +25,7 @@ from evenkeel.base.wording import one_line
 from evenkeel.chaos.context.night import Night
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment.runner import UsageError
-from evenkeel.chaos.plugin import settings_from_options
+from evenkeel.chaos.plugin import RESERVATION_KEY, settings_from_options
 from evenkeel.chaos.prove.plan.next_step import STOPPED
 from evenkeel.chaos.prove.plan.scope import Scope, within_rights
 from evenkeel.chaos.safety import interrupt
@@ -74,6 +74,8 @@ class NightRun:
         apps = [each.app.argument for each in self._faults.application.services.values() if not each.unsupported_reason]
         if len(apps) == 1 and not audit.names_application:
             config.option.evenkeel_app = apps[0]
+        config.stash[RESERVATION_KEY] = self._faults.widest_settings(has_own_tests=self._has_paths or bool(night.tests))
+        config.add_cleanup(self._faults.clean_up)
         config.stash[PLAN_KEY] = self._add_plan
 
     def _connect(self) -> Settings:

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from evenkeel.base import progress
 from evenkeel.base.result.plan import Omission, PlannedTest, PlanResult, Stage, Untested
 from evenkeel.base.wording import join_truncated
+from evenkeel.chaos.clients.addresses import relay
 from evenkeel.chaos.context.night import Night
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.experiment import runner
@@ -24,6 +25,7 @@ from evenkeel.cli.output import print_stderr, wrap_to_terminal
 from evenkeel.cli.prove_runner import Results
 from evenkeel.kube.clusters.kind import autoscalers
 from evenkeel.kube.rest import Rest
+from evenkeel.kube.snapshot.views.workloads import all_workloads
 
 OBSERVED = "observed dependencies"
 """Stands for the tests that are not listed, because only the traffic of the run shows what they are about."""
@@ -40,7 +42,12 @@ class PlannedFaults:
         self._scope = Scope.of_night(night)
         self._of_other_tests = settings
         self._settings = settings if night.is_installed else with_widest_access(settings, self._scope)
-        self.application = estimation.estimate(self._settings, self._scope).application
+        estimates = estimation.estimate(self._settings, self._scope)
+        self.application = estimates.application
+        self._has_load_tests = any(
+            workload.autoscaler and workload.namespace in night.namespaces
+            for workload in all_workloads(estimates.snapshot)
+        )
         self._scope.check_columns(self.application)
         for namespace in () if night.is_installed else sorted({*night.namespaces} - self.application.namespaces):
             raise UsageError(f"namespace {namespace} has nothing to test; correct `night.namespaces` in the policy")
@@ -49,6 +56,11 @@ class PlannedFaults:
         self.cases: list[Case] = [*self.listed, *([OBSERVED] if may_observe else [])]
         self.results: Results | None = None
         self._chosen: set[Case] = set()
+
+    def widest_settings(self, *, has_own_tests: bool) -> Settings:
+        """Return the settings of that part of the night whose Lease keeps out the most other runs."""
+        has_other_tests = has_own_tests or self._has_load_tests
+        return self._of_other_tests if has_other_tests and self._settings.namespace else self._settings
 
     def choose(self, cases: Collection[Case]) -> None:
         """Select the cases to run. A fault on a call needs the silence of that call, which shows who needs it."""
@@ -64,6 +76,9 @@ class PlannedFaults:
     def case_of(self, test: PlannedTest | None) -> Case:
         return test if test is not None and test in self.listed else OBSERVED
 
+    def clean_up(self) -> None:
+        runner.clean_up(self._settings)
+
     def run(self, on_result: Callable[[], None]) -> Results:
         """Run the faults of the chosen cases. An interruption or an error is not raised, but is part of the results."""
 
@@ -76,9 +91,10 @@ class PlannedFaults:
         scope = dataclasses.replace(self._scope, is_chosen=lambda test: takes_all or self.case_of(test) in self._chosen)
         try:
             with ExitStack() as stack:
-                if self._settings.namespace != self._of_other_tests.namespace:  # each has its own Lease and relay
-                    runner.clean_up(self._of_other_tests)
-                    stack.callback(runner.clean_up, self._settings)
+                # Each has its own relay and Lease. The Leases stay, or a waiting run would begin in between.
+                if self._settings.namespace != self._of_other_tests.namespace:
+                    relay.close(self._of_other_tests.open_cluster())
+                    stack.callback(relay.close, self._settings.open_cluster())
                 if night.is_installed:
                     rest = Rest.for_cluster(self._settings.open_cluster())
                     if paused := stack.enter_context(autoscalers.paused(rest)):

@@ -16,5 +16,9 @@ from msgspec.structs import replace as _replace
 from evenkeel.chaos.faults import catalogue as _catalogue
 _default_experiment = _catalogue.default_experiment
 _catalogue.default_experiment = lambda fault: _replace(_default_experiment(fault), **{SHORT_WAITS})
+from evenkeel.chaos.safety import turn as _turn
+_turn.WAIT_S = 1.0
 """
 """The start of a program that does for itself what the fixture `quick` does for a test."""
+
+EVENKEEL_WITH_SHORT_WAITS = f"{SHORTEN_WAITS}import runpy; runpy.run_module('evenkeel', run_name='__main__')"

@@ -8,8 +8,12 @@ from xml.etree import ElementTree
 import pytest
 
 from evenkeel.chaos.prove.plan.next_step import STOPPED
+from evenkeel.chaos.safety import run_namespace
+from evenkeel.chaos.safety.lease import RunLease
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.report import runs
 from tests import apiserver
+from tests.chaos.short_waits import EVENKEEL_WITH_SHORT_WAITS
 
 pytestmark = pytest.mark.integration
 
@@ -37,6 +41,13 @@ import pytest
 def test_passes(): pass
 def test_skips(): pytest.skip("no mail server")
 """
+HOLDS_THE_LEASE = """
+from pathlib import Path
+from evenkeel.chaos.safety import lease
+from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
+def test_without_a_fault():
+    assert lease.current_holder(KubeconfigCluster.open(Path("kubeconfig"), None).rest(), "evenkeel")
+"""
 
 
 @pytest.fixture(scope="module")
@@ -44,6 +55,7 @@ def server():
     with apiserver.running() as running:
         for namespace in ("shop", "billing"):
             running.apply(APPLICATION.replace("NS", namespace))
+        running.kubectl("create", "namespace", run_namespace.NAMESPACE)  # nothing here could finish its deletion
         yield running
 
 
@@ -78,6 +90,27 @@ def test_a_part_whose_application_is_down_has_one_report_with_every_kind_of_test
     outcomes = {case.get("name"): [child.tag for child in case] for case in cases}
     assert (outcomes["test_own.py::test_passes"], outcomes["test_own.py::test_skips"]) == ([], ["skipped"])
     assert outcomes["shop/web rollout"] != []
+
+
+@pytest.mark.parametrize("held_in", ["shop", run_namespace.NAMESPACE])
+def test_a_night_that_finds_the_lease_held_waits_and_saves_nothing(start, tmp_path, held_in):
+    (tmp_path / "impatient.py").write_text(EVENKEEL_WITH_SHORT_WAITS)
+    other = RunLease(KubeconfigCluster.open(tmp_path / "kubeconfig", None).rest(), "another team", held_in)
+    other.take()
+    try:
+        done = start("impatient", "run", "-n", "shop", "--scenario=rollout")
+    finally:
+        other.release()
+    assert done.returncode == 4, done.stdout + done.stderr
+    assert "min for another team" in done.stderr
+    assert not list(tmp_path.rglob("reports/*/*"))
+
+
+def test_a_night_holds_the_lease_from_its_start_to_its_end(start, server, tmp_path):
+    (tmp_path / "test_own.py").write_text(HOLDS_THE_LEASE)
+    done = start("pytest", "--evenkeel", "-k", "test_own.py", "--run-dir=out")
+    assert (done.returncode, "1 passed" in done.stdout) == (0, True), done.stdout + done.stderr
+    assert "evenkeel-run" not in server.kubectl("get", "leases", "--all-namespaces")
 
 
 @pytest.mark.parametrize("section", ["namespaces: [shop, shpo]", "namespaces: [shop], scenarios: [rolout]"])

@@ -22,7 +22,7 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.requirements import Requirements
 from evenkeel.chaos.faults.victim import NotApplicableError
 from evenkeel.chaos.result import Result
-from evenkeel.chaos.safety import lease, run_namespace, safety_session
+from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.preflight import Permission
 from evenkeel.kube.clusters.cluster import Cluster, ClusterError
@@ -214,12 +214,6 @@ def check_reachable(cluster: Cluster) -> None:
         Rest.for_cluster(cluster).request("GET", "/version")
     except RestError as error:
         raise ClusterError(f"cluster {cluster.name!r} does not respond: {error}; check the kubeconfig") from error
-
-
-def refuse_if_busy(cluster: Cluster) -> None:
-    """Raise `LeaseBusyError` while another run disrupts the cluster, because each would measure the other's faults."""
-    with suppress(RestError):  # missing permissions are reported before the first experiment
-        lease.refuse_if_busy(Rest.for_cluster(cluster), run_namespace.namespace(cluster))
 
 
 def clean_up(settings: Settings) -> None:

@@ -80,7 +80,7 @@ def _finish_records(cluster: Cluster, skipped: Collection[str]) -> None:
             _warn(recorded.run, recorded.entry_ids.values())
     healable = {recorded.run: recorded.home for recorded in found if not recorded.needs_a_person}
     if own_home in healable.values():
-        lease.refuse_if_renewed(rest, own_home)
+        lease.refuse_unless_expiring(rest, own_home)
     dead = set()
     for home in sorted(set(healable.values())):
         for outcome in takeover.roll_back(cluster, home, healable, TIMEOUT_S):

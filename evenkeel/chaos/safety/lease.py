@@ -3,7 +3,8 @@
 A run acquires the Lease before its first change, renews it, and deletes it at the end. If the run dies, its watchdog
 deletes it. A Lease that was not renewed for its duration is free. Clocks may differ, so a Lease that looks expired, or
 renewed in the future, is first watched for longer than the renewal interval. A run that is confined to a namespace
-keeps its Lease there. During a fault that may take the API away, the Lease has a longer duration.
+keeps its Lease there. During a fault that may take the API away, the Lease lasts longer: until the node's timer has
+ended the fault, or for ten minutes if the fault has no timer.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from __future__ import annotations
 import logging
 import secrets
 import threading
+from collections.abc import Collection
 from datetime import UTC, datetime
 from typing import NamedTuple
 
@@ -21,6 +23,7 @@ from evenkeel.chaos.safety.rollback import rollback_action
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube.admission import DRY_RUN
 from evenkeel.kube.clusters.cluster import Cluster
+from evenkeel.kube.clusters.nodes import timer
 from evenkeel.kube.objects.cluster import VersionedLease
 from evenkeel.kube.rest import TIMEOUT_S, Rest, RestError, resource_path, retry_on_conflict
 
@@ -30,14 +33,22 @@ LEASE_NAME = "evenkeel-run"
 DURATION_S = 60
 DURATION_WITHOUT_API_S = 600
 RENEW_INTERVAL_S = 10.0
+OVERDUE_S = 30  # a run whose Lease is older no longer renews the timers on nodes
+DURATION_WITH_TIMER_S = round(OVERDUE_S + timer.ROLLBACK_TIMEOUT_S + timer.NODE_RESPONSE_GRACE_S)
 EXPIRY_CONFIRMATION_S = 1.5 * RENEW_INTERVAL_S  # how long an expired Lease is watched, since either clock may be wrong
 POLL_INTERVAL_S = 0.5
 CLEANUP_HOLDER_PREFIX = "leaving-"  # marks the holder that deletes the namespace after the last experiment
 _LEASES = "coordination.k8s.io/v1/leases"
 
+_seen_expiring: set[tuple[str | None, str | None]] = set()  # by holder and time of renewal; each is watched only once
+
 
 class LeaseBusyError(Exception):
     """Another run is in progress. The message names it and says when to retry."""
+
+    def __init__(self, message: str, holder: str) -> None:
+        super().__init__(message)
+        self.holder = holder
 
 
 class Holder(NamedTuple):
@@ -57,6 +68,8 @@ class RunLease:
         self.holder = holder
         self._acquire_time = _now()
         self._duration_s = DURATION_S
+        self._renewed_at = clock.now()
+        self.abandoned_at = clock.now()  # after `take_over`: when the earlier holder renewed it last, at the latest
         self._ended = threading.Event()
         self._renewal_thread: threading.Thread | None = None
 
@@ -64,6 +77,11 @@ class RunLease:
     def taken(self) -> bool:
         """Whether this run has ever acquired the Lease."""
         return self._renewal_thread is not None
+
+    @property
+    def outlasts_timers(self) -> bool:
+        """Whether a timer that is renewed now gives this run the API back before others may take it for dead."""
+        return self._duration_s != DURATION_WITH_TIMER_S or clock.now() - self._renewed_at <= OVERDUE_S
 
     def take(self) -> None:
         """Acquire the Lease, or renew it if this run holds it, and keep renewing it in the background.
@@ -83,18 +101,20 @@ class RunLease:
     def take_over(self) -> Holder | None:
         """Watch the Lease until it has expired, and acquire it. Otherwise return who holds it.
 
-        This lasts from `EXPIRY_CONFIRMATION_S`, whatever the clocks say, to `DURATION_S`. A missing Lease is watched
-        too, because a live holder would create it again. Raises `RestError`.
+        This lasts from `EXPIRY_CONFIRMATION_S`, whatever the clocks say, to `DURATION_WITH_TIMER_S`. A missing Lease
+        is watched too, because a live holder would create it again. Raises `RestError`.
         """
         first = self._rest.find(self._path, VersionedLease)
         started = clock.now()
         while (current := self._rest.find(self._path, VersionedLease)) == first:
             watched_s = clock.now() - started
-            remaining_s = _duration_s(first) - max(watched_s, abs(_age_s(first))) if first else 0.0
+            silent_s = max(watched_s, abs(_age_s(first)) if first else 0.0)
+            remaining_s = _duration_s(first) - silent_s if first else 0.0
             if watched_s >= EXPIRY_CONFIRMATION_S:
-                if first and remaining_s > DURATION_S:
+                if first and remaining_s > DURATION_WITH_TIMER_S:
                     return Holder(first.spec.holder_identity or "", remaining_s)
                 if remaining_s <= 0 and self._replace(first):
+                    self.abandoned_at = clock.now() - silent_s
                     self._keep_renewing()
                     return None
             clock.sleep(POLL_INTERVAL_S)
@@ -167,7 +187,7 @@ class RunLease:
         elif lease.spec.holder_identity == self.holder:
             self._write("PUT", self._path, lease.metadata.resource_version, timeout_s=2.0)
         else:
-            raise LeaseBusyError(f"{self.namespace}/{LEASE_NAME} is held by {lease.spec.holder_identity} now")
+            raise LeaseBusyError(f"{self.namespace}/{LEASE_NAME} is held by {_holder(lease)} now", _holder(lease))
 
     def _renew(self) -> None:
         while not clock.wait(self._ended, RENEW_INTERVAL_S) and self.renew():
@@ -195,23 +215,30 @@ class RunLease:
             **({"resourceVersion": version} if version else {}),
         }
         body = {"apiVersion": "coordination.k8s.io/v1", "kind": "Lease", "metadata": metadata, "spec": spec}
+        sent_at = clock.now()
         self._rest.request(method, path, query, body, timeout_s=timeout_s)
+        self._renewed_at = sent_at
 
 
 def refuse_if_held(rest: Rest, lease: VersionedLease) -> None:
     """Raise `LeaseBusyError` if the holder is alive. If the Lease looks expired, watch it for a renewal first."""
     duration = _duration_s(lease)
+    renewal = (lease.spec.holder_identity, lease.spec.renew_time)
+    if renewal in _seen_expiring:
+        return
     if abs(_age_s(lease)) >= duration:
         path = resource_path(_LEASES, lease.namespace or NAMESPACE, LEASE_NAME)
         for _ in attempts(EXPIRY_CONFIRMATION_S, POLL_INTERVAL_S):
             if rest.get(path, VersionedLease).spec.renew_time != lease.spec.renew_time:
                 break  # the holder has renewed it, so the holder is alive
         else:
+            _seen_expiring.add(renewal)
             return
     since = (lease.spec.acquire_time or lease.spec.renew_time or "an unknown time").partition(".")[0]
     raise LeaseBusyError(
-        f"another run is in progress in this cluster: {lease.spec.holder_identity}, since {since.removesuffix('Z')} "
-        f"UTC. Retry when it has ended; if it was killed, its lock expires after {duration} s"
+        f"another run is in progress in this cluster: {_holder(lease)}, since {since.removesuffix('Z')} "
+        f"UTC. Retry when it has ended; if it was killed, its lock expires after {duration} s",
+        _holder(lease),
     )
 
 
@@ -222,14 +249,16 @@ def refuse_if_busy(rest: Rest, namespace: str = NAMESPACE) -> None:
         refuse_if_held(rest, lease)
 
 
-def refuse_if_renewed(rest: Rest, namespace: str) -> None:
-    """Raise `LeaseBusyError` if the holder has not missed a renewal, without any wait. Raises `RestError`."""
+def refuse_unless_expiring(rest: Rest, namespace: str) -> None:
+    """Raise `LeaseBusyError` unless the Lease has missed a renewal, and expires soon. Raises `RestError`."""
     lease = _read_held(rest, namespace)
-    if lease is not None and not _is_cleaning_up(lease) and abs(_age_s(lease)) < EXPIRY_CONFIRMATION_S:
+    if lease is None or _is_cleaning_up(lease):
+        return
+    if abs(_age_s(lease)) < max(EXPIRY_CONFIRMATION_S, _duration_s(lease) - DURATION_S):
         refuse_if_held(rest, lease)
 
 
-def refuse_if_overlapping(rest: Rest, namespace: str) -> None:
+def refuse_if_overlapping(rest: Rest, namespace: str, own_holders: Collection[str] = ()) -> None:
     """Raise `LeaseBusyError` rather than let a cluster-wide run overlap with one that is confined to a namespace.
 
     The two keep their Leases in different namespaces, so acquiring one does not exclude the other. `namespace` has this
@@ -243,7 +272,8 @@ def refuse_if_overlapping(rest: Rest, namespace: str) -> None:
         raise
     for lease in leases:
         overlaps = lease.namespace != namespace and NAMESPACE in (lease.namespace, namespace)
-        if lease.name == LEASE_NAME and overlaps and lease.spec.holder_identity and not _is_cleaning_up(lease):
+        is_anothers = lease.spec.holder_identity not in (None, "", *own_holders)
+        if lease.name == LEASE_NAME and overlaps and is_anothers and not _is_cleaning_up(lease):
             refuse_if_held(rest, lease)
 
 
@@ -269,6 +299,10 @@ def _read_held(rest: Rest, namespace: str = NAMESPACE) -> VersionedLease | None:
     return lease if lease is not None and lease.spec.holder_identity else None
 
 
+def _holder(lease: VersionedLease) -> str:
+    return records.printable(lease.spec.holder_identity or "")
+
+
 def _is_cleaning_up(lease: VersionedLease) -> bool:
     return (lease.spec.holder_identity or "").startswith(CLEANUP_HOLDER_PREFIX)
 
@@ -280,11 +314,11 @@ def _duration_s(lease: VersionedLease) -> int:
 def _age_s(lease: VersionedLease) -> float:
     """Return the seconds since the last renewal, by this machine's clock."""
     renewed = datetime.fromisoformat(lease.spec.renew_time or "1970-01-01T00:00:00Z")
-    return (datetime.now(UTC) - renewed).total_seconds()
+    return clock.unix_time() - renewed.timestamp()
 
 
 def _now() -> str:
-    return datetime.now(UTC).isoformat(timespec="microseconds").replace("+00:00", "Z")
+    return datetime.fromtimestamp(clock.unix_time(), UTC).isoformat(timespec="microseconds").replace("+00:00", "Z")
 
 
 @rollback_action("release-lease")

@@ -87,8 +87,13 @@ class Mirror:
     def _write(self, namespace: str, record: Record) -> None:
         is_home = namespace == record.home
         if is_home:
-            # A change that is not made through the API may take the API away from a run that is still alive.
-            may_lose_api = any(step.action in ("", portable.START_INSTANCE) for step in record.steps)
-            self._lease.set_duration(lease.DURATION_WITHOUT_API_S if may_lose_api else lease.DURATION_S)
+            self._lease.set_duration(max(map(_lease_duration_s, record.steps), default=lease.DURATION_S))
         records.write(self._rest, namespace, self._journal.path.stem, record if is_home or record.steps else None)
         self._written[namespace] = record
+
+
+def _lease_duration_s(step: Step) -> int:
+    """A change of a whole node, or an unknown one, may take the API away from a run that is still alive."""
+    if step.action not in ("", portable.START_INSTANCE):
+        return lease.DURATION_S
+    return lease.DURATION_WITH_TIMER_S if step.has_timer else lease.DURATION_WITHOUT_API_S

@@ -1,12 +1,13 @@
 """Decides which rollbacks may run from a record in the cluster, and in which namespace that record must be.
 
 Anybody with `edit` in a namespace can write a record there, and an administrator may heal it. So a record can call only
-the actions in `ARGUMENTS`. They run no commands, and their arguments are checked before each call.
+the actions in `ARGUMENTS`. None takes a command, and their arguments are checked before each call.
 
 A rollback that writes values is recorded in the namespace that it changes, and only for kinds that `edit` may write. So
 it gives its writer no new rights, and shows nobody values from another namespace. The record in Evenkeel's own
 namespace may also remove Evenkeel's objects and cordons elsewhere, and start the metrics server again. It may also
-start a node of this cluster in the cloud that the healer's own policy names.
+start a node of this cluster in the cloud that the healer's own policy names, and end Evenkeel's own packet filter or
+freeze of a pod through the healer's own access to nodes.
 
 Any other rollback is recorded by its description alone.
 """
@@ -40,6 +41,9 @@ UNDONE_BY_TIMER = frozenset(
 )
 """The actions whose script a timer on the node runs once the run no longer renews it."""
 
+NEED_NODE_ACCESS = frozenset({"remove-edge-filters", "remove-packet-filter", "reconnect-pod", "thaw-pod"})
+"""The actions in `ARGUMENTS` that run a script on a node. Their faults hit only pods."""
+
 START_INSTANCE = "start-cloud-instance"
 
 FILE_ARGUMENTS = {"undo-patch": "edit_file", "restore-pruned-revision": "revision_file"}
@@ -55,6 +59,7 @@ _EDITABLE = {
 }
 _NAME = "[a-z0-9][-a-z0-9.]*"
 _PATHS = "|".join(f"/{group}/namespaces/{_NAME}/({plurals})/{_NAME}" for group, plurals in _EDITABLE.items())
+_Token = Annotated[str, Meta(pattern=r"\A[0-9a-zA-Z][-0-9a-zA-Z]*\Z")]  # becomes part of a script that runs as root
 _Label = Annotated[str, Meta(pattern=r"\A[-\w.]+\Z")]
 
 
@@ -148,6 +153,19 @@ class _Instance(_Arguments):
     provider_id: Annotated[str, Meta(pattern=r"\A[-\w.:/()]+\Z")]
 
 
+class _OnNode(_Arguments):
+    node: Name
+
+
+class _PodOnNode(_OnNode):
+    uid: _Token
+
+
+class _Filters(_Arguments):
+    pods: dict[Name, list[_Token]]
+    tag: _Token
+
+
 class _HelperPod(_Arguments):
     pod: Name
 
@@ -184,6 +202,10 @@ ARGUMENTS: Mapping[str, type[_Arguments]] = {
     "delete-load-namespace": _TemporaryNamespace,
     "delete-stand-in-metrics-api": _Arguments,
     "restore-metrics-api": _MetricsServer,
+    "remove-edge-filters": _Filters,
+    "remove-packet-filter": _OnNode,
+    "reconnect-pod": _PodOnNode,
+    "thaw-pod": _PodOnNode,
     START_INSTANCE: _Instance,
 }
 
@@ -212,7 +234,7 @@ def steps(entry: Entry, home: str) -> Iterator[tuple[str, Step]]:
                 args = args | {name: Path(args[name]).read_text("utf-8")}
             except FileNotFoundError:  # its rollback has just ended
                 continue
-        yield namespace, Step(entry.id, text, action, args)
+        yield namespace, Step(entry.id, text, action, args, has_timer=action in UNDONE_BY_TIMER)
 
 
 def _calls(change: Rollback) -> Iterator[tuple[str, dict[str, Any]]]:

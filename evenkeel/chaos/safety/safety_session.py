@@ -112,7 +112,7 @@ class SafetySession:
             self.lease.take()
         if is_first:
             threading.Thread(target=self._watch_lever, args=[rest], name="safety-lever", daemon=True).start()
-        lease.refuse_if_overlapping(rest, run_namespace.namespace(self._cluster))
+        lease.refuse_if_overlapping(rest, run_namespace.namespace(self._cluster), holders())
         self._before_change(anew=True)
 
     def _before_change(self, *, anew: bool = False) -> None:
@@ -208,6 +208,11 @@ def left_by_worker(cluster: Cluster) -> list[str]:
 def holds_lease(cluster: Cluster) -> bool:
     session = _sessions.get(cluster_key(cluster))
     return session is not None and bool(session.lease.taken)
+
+
+def holders() -> set[str]:
+    """Return this run's names in Leases. A night may hold the cluster's Lease and that of a namespace."""
+    return {session.lease.holder for session in _sessions.values()}
 
 
 def for_cluster(cluster: Cluster) -> SafetySession:

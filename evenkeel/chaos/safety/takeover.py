@@ -25,7 +25,7 @@ from evenkeel.chaos.safety.lease import Holder, RunLease
 from evenkeel.chaos.safety.leftovers import HealedRun, State
 from evenkeel.chaos.safety.records import Record, Step
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
-from evenkeel.kube.clusters.cluster import Cluster, ClusterError
+from evenkeel.kube.clusters.cluster import Capability, Cluster, ClusterError
 from evenkeel.kube.clusters.nodes import timer
 from evenkeel.kube.rest import Rest, RestError
 
@@ -95,7 +95,8 @@ def roll_back(
 ) -> list[HealedRun]:
     """Roll back those of `runs` that have their Lease in `home` and are dead. `everywhere` is as in `find`.
 
-    To tell that a run is dead takes up to the duration of a Lease, in addition to `timeout_s`.
+    To tell that a run is dead takes up to the duration of a Lease, in addition to `timeout_s`. So does the wait for a
+    fault that only its node's timer can end.
     """
     rest = Rest.for_cluster(cluster)
 
@@ -113,7 +114,7 @@ def roll_back(
             return [_unhealed(recorded, f"its Lease can't be taken over: {error}") for recorded in found]
         if holder is None:
             try:
-                return [_heal(cluster, recorded, timeout_s) for recorded in current()]
+                return [_heal(cluster, recorded, timeout_s, own.abandoned_at) for recorded in current()]
             finally:
                 with suppress(RestError):  # it expires
                     own.release()
@@ -143,42 +144,63 @@ def _unhealed(recorded: RecordedRun, advice: str) -> HealedRun:
     return HealedRun(run=recorded.run, state=State.ELSEWHERE, failed=changes, advice=f"{recorded.run}: {advice}")
 
 
-def _heal(cluster: Cluster, recorded: RecordedRun, timeout_s: float) -> HealedRun:
-    """Run the allowed steps of a dead run through a temporary journal, and remove them from its records."""
+def _heal(cluster: Cluster, recorded: RecordedRun, timeout_s: float, abandoned_at: float) -> HealedRun:
+    """Run the allowed steps of a dead run through a temporary journal, and remove them from its records.
+
+    A step with a timer that does not succeed here is waited for. The run renewed its Lease last at `abandoned_at`.
+    """
 
     def confined(reference: Mapping[str, str]) -> Cluster:
         handle = copy.copy(cluster)
         handle.confined_to = "" if reference["namespace"] == NAMESPACE else reference["namespace"]
         return handle
 
-    refused, timed, attempted = [], [], {}
+    is_on_nodes = any(step.action in portable.NEED_NODE_ACCESS for _, step in recorded.steps)
+    has_nodes = is_on_nodes and recorded.home == NAMESPACE and _has_node_access(cluster)
+    refused, attempted = [], {}
     with tempfile.TemporaryDirectory(prefix="evenkeel-heal-") as folder:
         journal = Journal(Path(folder, "journal"))
         for number, (namespace, step) in enumerate(recorded.steps):
             if step.action == portable.START_INSTANCE and not cluster.uses_cloud:
                 refused.append(f"{step.text}: {NEEDS_CLOUD}")
-            elif portable.is_allowed(step, namespace):
+            elif portable.is_allowed(step, namespace) and (has_nodes or step.action not in portable.NEED_NODE_ACCESS):
                 change = portable.to_rollback(step, namespace, Path(folder, str(number)))
                 attempted[journal.record(recorded.run, change)] = step
-            elif step.has_timer:
-                timed.append(step)
-            else:
-                refused.append(f"{step.text}: {NOT_ALLOWED.format(namespace) if step.action else BY_HAND}")
+            elif not step.has_timer:
+                is_valid = not step.action or portable.is_allowed(step, namespace)
+                refused.append(f"{step.text}: {BY_HAND if is_valid else NOT_ALLOWED.format(namespace)}")
         result = heal(journal, HEAL_ROLE, timeout_s=timeout_s, open_cluster=confined)
-        closed = timed + [step for entry_id, step in attempted.items() if journal.undone_by(entry_id)]
-    _close(Rest.for_cluster(cluster), recorded, closed)
-    advice = [
-        f"left to the node's timer, which fires after {timer.ROLLBACK_TIMEOUT_S} s: {step.text}" for step in timed
-    ]
+        undone = [step for entry_id, step in attempted.items() if journal.undone_by(entry_id)]
+    if has_nodes:
+        with suppress(ClusterError):  # the next run does it otherwise
+            cluster.disconnect_nodes()
+    timed = [step for _, step in recorded.steps if step.has_timer and step not in undone]
+    remaining_s = abandoned_at + lease.RENEW_INTERVAL_S + timer.ROLLBACK_TIMEOUT_S - clock.now()
+    if timed and remaining_s > 0:
+        progress.report(f"waiting {remaining_s:.0f} s for the node's timer to {timed[0].text}")
+        clock.sleep(remaining_s)
+    _close(Rest.for_cluster(cluster), recorded, undone + timed)
+    advice = [f"left to the node's timer, which has run out: {step.text}" for step in timed]
+    failed = [text for text in result.failed if not text.startswith(tuple(f"{step.text}: " for step in timed))]
     if recorded.home not in recorded.parts and cluster.confined_to:
         advice.append(f"{recorded.run} covered the whole cluster: also heal it without --namespace")
     return HealedRun(
         run=recorded.run,
         state=State.DEAD,
         undone=list(dict.fromkeys(result.undone)),
-        failed=result.failed + result.incomplete + refused,
+        failed=failed + result.incomplete + refused,
         advice="\n".join(advice),
     )
+
+
+def _has_node_access(cluster: Cluster) -> bool:
+    try:
+        if cluster.unsupported_reason(Capability.NODE_EXEC):
+            return False
+        cluster.check_node_access(read_only=False)
+    except ClusterError:
+        return False
+    return True
 
 
 def _close(rest: Rest, recorded: RecordedRun, closed: Collection[Step]) -> None:

@@ -32,7 +32,7 @@ from evenkeel.chaos.faults.fault import Fault
 from evenkeel.chaos.faults.fault_checks import SingleLeader, by_type
 from evenkeel.chaos.faults.observers import pollers
 from evenkeel.chaos.history.observer import Observer
-from evenkeel.chaos.safety import lever, preflight, safety_session, workers
+from evenkeel.chaos.safety import lever, preflight, safety_session, turn, workers
 from evenkeel.chaos.safety.guard import GuardError
 from evenkeel.chaos.safety.journal import JournalError
 from evenkeel.chaos.safety.lease import LeaseBusyError
@@ -206,15 +206,12 @@ def _prepare_start(context: ExperimentContext) -> None:
         raise NotStartedError(str(error)) from error
 
 
-def prepare_start(settings: Settings) -> None:
-    """Call `safety_session.prepare_start` before a run first reads the cluster, unless it lacks the user's permission.
-
-    Missing rights and failed requests are left for preflight to report.
-    """
+def wait_for_turn(settings: Settings, *, reserve: bool = False) -> None:
+    """Call `turn.wait` before a run first reads the cluster, unless it lacks the user's permission."""
     cluster = settings.open_cluster()
     with suppress(RestError):
         if settings.allow_disruption and not not_permitted(settings, settings.load_profile(), cluster):
-            safety_session.prepare_start(cluster)
+            turn.wait(cluster, reserve=reserve)
 
 
 def request_failed(run: ExperimentRun, error: RestError) -> NotStartedError:

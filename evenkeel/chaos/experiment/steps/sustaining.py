@@ -73,10 +73,16 @@ class Sustainer:
         run = self._run
         while not (clock.wait(self._closed, RENEW_INTERVAL_S) or self._is_over()):
             try:
-                run_concurrently(run.context.cluster.renew_timers, run.victim.nodes)
+                if self._may_prolong():
+                    run_concurrently(run.context.cluster.renew_timers, run.victim.nodes)
             except Exception as error:  # if a timer fires because of this, a check finds the fault gone
                 logger.info("the timers of %s were not renewed: %s", run.id, error)
             self._check(final=False)
+
+    def _may_prolong(self) -> bool:
+        """A fault that keeps this run from its Lease must end before that expires, unless it keeps everybody out."""
+        run = self._run
+        return run.session is None or run.session.lease.outlasts_timers or bool(run.fault.disruption.total_loss)
 
     def _watch(self, escapes: EscapeWatch) -> None:
         while not (clock.wait(self._closed, ESCAPE_POLL_S) or self._is_over()):
