@@ -123,7 +123,7 @@ def test_rolling_reboot_stops_at_a_deleted_node_without_a_replacement(monkeypatc
 
 
 def test_rolling_reboot_needs_more_than_one_worker() -> None:
-    nodes = [SimpleNamespace(name="w1", control_plane=False, is_virtual=False)]
+    nodes = [SimpleNamespace(name="w1", is_worker=True, is_virtual=False)]
     context = cast(ExperimentContext, SimpleNamespace(nodes=lambda: nodes, cluster=SimpleNamespace(name="lab")))
     context.variant, context.on = "rolling", None
     assert "has 1 worker(s)" in SeveralAtOnce().requirements.why_missing(context)
