@@ -12,6 +12,8 @@ from pathlib import Path
 import psutil
 
 from evenkeel.chaos.clients.probes.placements import RUN_ID_LABEL
+from evenkeel.chaos.safety import lease
+from evenkeel.kube.rest import Rest
 from tests.staging.applications import service
 from tests.staging.namespace import Staging
 
@@ -59,4 +61,4 @@ def test_heal_on_another_machine_removes_the_filter_the_probe_pods_and_the_lease
     assert healed.returncode == 0, healed.stdout + healed.stderr
     assert "undone: remove the packet filters" in healed.stdout, "it was not left to the node's timer"
     assert (reaches_db(staging), probe_pods(staging)) == (True, [])
-    assert "evenkeel-run" not in staging.kubectl("get", "leases", "--all-namespaces", "-oname")
+    lease.refuse_if_busy(Rest.for_cluster(staging.cluster))  # raises if the next run would have to wait
