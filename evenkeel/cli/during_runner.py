@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-import os
 import signal
 import subprocess
 import sys
 import threading
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from typing import IO
 
-import psutil
 from msgspec.structs import replace
 
 from evenkeel.base.crash import raise_if_crash
@@ -39,7 +37,7 @@ from evenkeel.chaos.prove.plan.scope import Scope
 from evenkeel.chaos.prove.run import recording
 from evenkeel.chaos.result import FAIL, PASS, UNKNOWN, Check, RequestResult, Result, outage_text
 from evenkeel.chaos.safety.interrupt import Interrupted, collected_signals, graceful_shutdown
-from evenkeel.chaos.safety.process import Process
+from evenkeel.chaos.safety.process import terminate_tree
 from evenkeel.cli.output import exit_on_error, exit_with_error, print_result, print_stderr, wrap_to_terminal
 from evenkeel.cli.prove_runner import WRITE_HINT
 from evenkeel.cli.prove_text import REACHABILITY_NOTE
@@ -158,7 +156,7 @@ def run_command(command: str, signals: Sequence[int], stdout: IO[str] | None = N
         _say("Interrupted: observing until the command ends. Interrupt again to stop waiting for it.")
         wait_until(lambda: process.poll() is not None or signal.SIGTERM in signals or len(signals) > 1)
     if process.poll() is None and signal.SIGTERM in signals:
-        tree = _terminate_tree(process.pid)
+        tree = terminate_tree(process.pid)
         wait_until(lambda: (process.poll() is not None and not any(p.alive for p in tree)) or len(signals) > 1)
     code = process.poll()
     if code is None:
@@ -166,25 +164,6 @@ def run_command(command: str, signals: Sequence[int], stdout: IO[str] | None = N
         return Check(name=COMMAND_CHECK, verdict=UNKNOWN, message=message)
     ending = f"was ended by signal {-code}" if code < 0 else f"{'failed' if code else 'ended'} with exit code {code}"
     return Check(name=COMMAND_CHECK, verdict=FAIL if code else PASS, message=f"the command {ending}")
-
-
-def _terminate_tree(pid: int) -> list[Process]:
-    """Send SIGTERM to a process and its descendants, and return them.
-
-    Each is paused first, so that it neither starts a child unseen, nor runs its next command when a child ends.
-    """
-    tree, unvisited = [], [pid]
-    while unvisited:
-        with suppress(psutil.Error, ProcessLookupError):  # it has ended, or is another user's
-            process = psutil.Process(unvisited.pop())
-            tree.append(Process.from_pid(process.pid))
-            process.suspend()
-            unvisited += [child.pid for child in process.children()]
-    for number in (signal.SIGTERM, signal.SIGCONT):
-        for member in tree:
-            with suppress(OSError):
-                os.kill(member.pid, number)
-    return tree
 
 
 def _say(text: str) -> None:

@@ -30,7 +30,7 @@ from evenkeel.chaos.prove.plan import estimation, experiments
 from evenkeel.chaos.prove.plan.model import Application, Plan, Service, hits_nodes
 from evenkeel.chaos.prove.plan.planner import Constraints, make_plan
 from evenkeel.chaos.prove.plan.scope import Scope
-from evenkeel.cli import custom_suites, external_calls, prove_text
+from evenkeel.cli import custom_suites, external_calls, prove_text, writes_text
 from evenkeel.cli.output import wrap_to_terminal
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.clusters.kind import daemon, kind, machine
@@ -107,7 +107,7 @@ class Preview:
             return 0
         plan = self.plan(scope, seconds, is_default_time=is_default_time)
         lines = prove_text.fault_lines(plan, scope.name, "")
-        lines += [FROM_MANIFESTS, *self._further_tests()]
+        lines += [FROM_MANIFESTS, *self._further_tests(), *filter(None, [self._writes(scope, plan)])]
         omissions = [*untested_lines(plan.untested), *self._omissions()]
         lines += ["", "Not tested:", *(f"  {line}" for line in omissions)] if omissions else []
         reason = next((left.reason for left in plan.untested if left.omission is Omission.NOT_MEASURED), "")
@@ -131,6 +131,15 @@ class Preview:
             due=scope.required,
         )
         return make_plan(application, scope.tests(application), constraints)
+
+    def _writes(self, scope: Scope, plan: Plan) -> str:
+        if not plan.faults:
+            return ""
+        settings, profile = self.settings, self._profile
+        return writes_text.section(
+            *writes_text.of_load_tests(settings, profile, self._snapshot, scope.namespaces, disposable=True),
+            *writes_text.of_faults(settings, profile, writes_text.Faults(self._application(scope), plan.seconds)),
+        )
 
     def _application(self, scope: Scope) -> Application:
         """Return the application that the manifests describe, as `prove` would find it on a new kind cluster.

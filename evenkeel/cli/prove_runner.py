@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing
 from functools import partial
 from pathlib import Path
@@ -25,7 +25,7 @@ from evenkeel.chaos.prove.run import recording
 from evenkeel.chaos.prove.run.plan_run import ENDING_ERRORS, PlanRun
 from evenkeel.chaos.result import Result
 from evenkeel.chaos.safety import interrupt
-from evenkeel.cli import exit_text, prove_text
+from evenkeel.cli import exit_text, prove_text, writes_text
 from evenkeel.cli.output import exit_on_error, print_stderr, wrap_to_terminal
 from evenkeel.cli.report_paths import RUN_DIRECTORY_HINT
 from evenkeel.cli.status_line import status_line
@@ -53,10 +53,10 @@ class Results(Struct, frozen=True):
         run.problems = list(dict.fromkeys([*run.problems, *self.problems]))
 
 
-def preview(plan_run: PlanRun) -> int:
-    """Print the plan without changing anything, and return the exit code."""
+def preview(plan_run: PlanRun, other_writes: Iterable[str] = ()) -> int:
+    """Print the plan without changing anything, and return the exit code. `other_writes` are those of a night."""
     plan_run.make_plan(read_only=True)
-    _show_plan(plan_run, _echo)
+    _show_plan(plan_run, _echo, other_writes)
     reason = exit_text.untested_reason(plan_run.scope.counted(plan_run.plan.untested))
     try:
         if plan_run.plan.faults and (warning := plan_run.check_probe_pods()):
@@ -81,6 +81,8 @@ def execute(plan_run: PlanRun) -> int:
             writer.save()
         writer.render()
 
+    if writes := writes_text.section(*_writes(plan_run, plan_run.seconds, is_limit=True)):
+        _echo(writes + "\n")  # the clients start before there is a plan
     results = measure(plan_run, save, _echo)
     results.add_to(writer.run)
     return _conclude(plan_run, writer, is_interrupted=results.is_interrupted)
@@ -124,9 +126,16 @@ def _gap_lines(plan_run: PlanRun) -> str:
     return prove_text.gap_section(plan_run.observations.gaps if plan_run.observations else [])
 
 
-def _show_plan(plan_run: PlanRun, show: Callable[[str], None]) -> None:
+def _writes(plan_run: PlanRun, seconds: float, *, is_limit: bool = False) -> Iterable[str]:
+    faults = writes_text.Faults(plan_run.estimates.application, seconds, is_limit)
+    return writes_text.of_faults(plan_run.settings, plan_run.settings.load_profile(), faults)
+
+
+def _show_plan(plan_run: PlanRun, show: Callable[[str], None], other_writes: Iterable[str] = ()) -> None:
     text = prove_text.plan_text(plan_run.plan, plan_run.dry_runs(), plan_run.scope.name, plan_run.scope.prefix)
     show(text + _gap_lines(plan_run) + "\n")
+    if writes := writes_text.section(*other_writes, *_writes(plan_run, plan_run.plan.seconds)):
+        show(writes + "\n")
     if advice := plan_run.isolation_advice():
         show(advice + "\n")
     if plan_run.plan.faults and (

@@ -36,8 +36,9 @@ REACHABILITY_NOTE = (
 )
 LANES_NOTE = "Faults on services that don't call each other run at the same time."
 REPAIR_NOTE = (
-    f"Allow {matrix.format_estimate(WEAKNESS_S)} more for each weakness, because its fault is repeated. What stays "
-    "broken is restarted, and then, if needed, the related services that the plan rolls out."
+    f"Allow {matrix.format_estimate(WEAKNESS_S)} more for each weakness, because its fault is repeated. If something "
+    "stays broken, all requests pause. If that does not help, it is restarted, and then, if needed, the related "
+    "services that the plan rolls out."
 )
 ACCEPT_REFUSAL = "To pass without a refused fault, list its service under `accept_untested` in the policy."
 CAVEATS = {

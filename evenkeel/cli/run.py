@@ -188,7 +188,7 @@ def _preview(night: nights.Night, values: Mapping[str, Any]) -> int:
     from evenkeel.chaos.context.settings import option_names
     from evenkeel.chaos.prove.plan.scope import Scope, with_widest_access
     from evenkeel.chaos.prove.run.plan_run import PlanRun
-    from evenkeel.cli import prove_runner
+    from evenkeel.cli import prove_runner, writes_text
 
     given = {name: values[name] for name in values.keys() & option_names()} | {"allow_disruption": False}
     settings = build_settings(**given, dependencies_file=values["dependencies"])
@@ -196,7 +196,10 @@ def _preview(night: nights.Night, values: Mapping[str, Any]) -> int:
     with experiment_session(settings, allowed=False):
         plan_run = PlanRun(scope, with_widest_access(settings, scope), night.seconds, is_default_time=not night.time)
         typer.echo("A night also runs the controls, the load tests of the autoscalers, and your tests.")
-        return prove_runner.preview(plan_run)
+        profile, snapshot = settings.load_profile(), plan_run.estimates.snapshot
+        disposable = settings.open_cluster().disposable
+        writes = writes_text.of_load_tests(settings, profile, snapshot, night.namespaces, disposable=disposable)
+        return prove_runner.preview(plan_run, writes)
 
 
 def _run_suites(

@@ -127,6 +127,9 @@ class NightRun:
         self._faults.choose([case for item in session.items if (case := _case(item))])
         controls = (item.stash[CONTROL_KEY].id for item in session.items if CONTROL_KEY in item.stash)
         self._drives_autoscalers = AUTOSCALER_CONTROL in controls
+        if writes := self._faults.writes(drives_autoscalers=self._drives_autoscalers):
+            with self._on_terminal():
+                print_stderr(wrap_to_terminal(writes, hanging=3))
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self, item: pytest.Item) -> None:

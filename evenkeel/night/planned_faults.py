@@ -19,7 +19,7 @@ from evenkeel.chaos.prove.plan import estimation
 from evenkeel.chaos.prove.plan.scenarios import JUDGED_BY_BLACKHOLE
 from evenkeel.chaos.prove.plan.scope import Scope, with_widest_access
 from evenkeel.chaos.prove.run.plan_run import ENDING_ERRORS, PlanRun
-from evenkeel.cli import prove_runner
+from evenkeel.cli import prove_runner, writes_text
 from evenkeel.cli.output import print_stderr, wrap_to_terminal
 from evenkeel.cli.prove_runner import Results
 from evenkeel.kube.clusters.kind import autoscalers
@@ -40,7 +40,8 @@ class PlannedFaults:
         self._scope = Scope.of_night(night)
         self._of_other_tests = settings
         self._settings = settings if night.is_installed else with_widest_access(settings, self._scope)
-        self.application = estimation.estimate(self._settings, self._scope).application
+        estimates = estimation.estimate(self._settings, self._scope)
+        self.application, self._snapshot = estimates.application, estimates.snapshot
         self._scope.check_columns(self.application)
         for namespace in () if night.is_installed else sorted({*night.namespaces} - self.application.namespaces):
             raise UsageError(f"namespace {namespace} has nothing to test; correct `night.namespaces` in the policy")
@@ -57,6 +58,15 @@ class PlannedFaults:
         self._chosen = {*cases, *silences}
         if cases:
             self.leave_out(prove_runner.NOT_REACHED)
+
+    def writes(self, *, drives_autoscalers: bool) -> str:
+        """Return which requests of the chosen cases and of the load tests may write. It is empty if none may."""
+        settings, night = self._settings, self._night
+        profile, disposable = settings.load_profile(), settings.open_cluster().disposable
+        of_loads = writes_text.of_load_tests(settings, profile, self._snapshot, night.namespaces, disposable=disposable)
+        faults = writes_text.Faults(self.application, night.seconds if self._chosen else 0, is_limit=True)
+        of_faults = writes_text.of_faults(settings, profile, faults)
+        return writes_text.section(*(of_loads if drives_autoscalers else ()), *of_faults)
 
     def leave_out(self, reason: str) -> None:
         self.results = self._without_faults(reason)

@@ -102,7 +102,11 @@ def pytest_configure(config: pytest.Config) -> None:
     config.add_cleanup(watching.close)
     if config.getoption("evenkeel_allow_disruption"):
         from evenkeel.chaos.safety.cancellation import ending_with_callers
+        from evenkeel.chaos.safety.interrupt import surviving_sigterm
 
+        until_exit = ExitStack()
+        config.add_cleanup(until_exit.close)
+        until_exit.enter_context(surviving_sigterm())  # or probe pods would outlive a pytest that is between two faults
         watching.enter_context(ending_with_callers())
         if early_addresses.EXPORTED_KEY not in config.stash:  # no plugin was loaded early enough for that
             early_addresses.export(config, config.getoption("evenkeel_policy"))

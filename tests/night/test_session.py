@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 import pytest
 
 from evenkeel.chaos.prove.plan.next_step import STOPPED
+from evenkeel.cli import writes_text
 from evenkeel.report import runs
 from tests import apiserver
 
@@ -78,6 +79,13 @@ def test_a_part_whose_application_is_down_has_one_report_with_every_kind_of_test
     outcomes = {case.get("name"): [child.tag for child in case] for case in cases}
     assert (outcomes["test_own.py::test_passes"], outcomes["test_own.py::test_skips"]) == ([], ["skipped"])
     assert outcomes["shop/web rollout"] != []
+
+
+def test_a_night_begins_with_the_requests_that_may_write(start, tmp_path):
+    (tmp_path / "evenkeel.yaml").write_text("night: {namespaces: [shop]}\njourneys: [test_own.py::test_passes]")
+    done = start("pytest", "--evenkeel", "-k", "shop/web and rollout")
+    before_any_test = done.stderr.partition("Plan for")[0]
+    assert f"{writes_text.HEADING}\n  Journey test_passes" in before_any_test, done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("section", ["namespaces: [shop, shpo]", "namespaces: [shop], scenarios: [rolout]"])

@@ -329,6 +329,11 @@ def test_a_signal_during_the_block_of_a_fixture_still_tears_down_the_other_fixtu
     assert session.seen == [[]]
 
 
+def test_sigterm_between_two_faults_tears_the_fixtures_down_and_starts_no_further_test(run: Run) -> None:
+    tests = "def test_it(installed): signal.raise_signal(signal.SIGTERM)\ndef test_next(): seen.append('next')"
+    assert run(f"{DRAINED}\n{tests}").seen == [[]]
+
+
 def test_a_stop_condition_fails_every_test_that_relies_on_the_block_of_a_fixture(
     run: Run, api: FakeApi, monkeypatch: pytest.MonkeyPatch
 ) -> None:

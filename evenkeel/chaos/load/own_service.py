@@ -73,9 +73,10 @@ def _services(context: LoadContext, deployment: Deployment) -> list[Service]:
 
 def _of_policy_probes(context: LoadContext, services: Sequence[Service]) -> LoadTraffic | None:
     """Probes of the Service come first. One with a `url` leads to a real system, which is not a copy on kind."""
+    may_write = safeguards.flood_users(context.profile, disposable=context.cluster.disposable) > 0
     for service in services:
         probes = context.profile.probes.get("/".join(service.key), ())
-        probes = tuple(probe for probe in probes if probe.method in READ_METHODS or safeguards.may_flood(context))
+        probes = tuple(probe for probe in probes if probe.method in READ_METHODS or may_write)
         outside = [probe for probe in probes if _has_ordinary_url(probe)]
         try:
             if inside := list(filter(is_http, probes)):

@@ -32,17 +32,15 @@ def require_consent(app: Application, profile: Profile, cluster: Cluster, *, is_
         )
 
 
-def may_flood(context: LoadContext) -> bool:
-    """Return whether the policy's requests may be multiplied even if they write."""
-    return context.cluster.disposable or context.profile.traffic.max_users is not None
+def flood_users(profile: Profile, *, disposable: bool) -> int:
+    """Return the most users that may send the policy's requests even if they write, or 0 if none may."""
+    return profile.traffic.max_users or (MAX_LOCUST_USERS if disposable else 0)
 
 
 def max_users(context: LoadContext, traffic: LoadTraffic) -> int:
     """Return the most users with which `traffic` may drive an autoscaler."""
-    if context.profile.traffic.max_users is not None:
-        return context.profile.traffic.max_users
-    if context.cluster.disposable:
-        return MAX_LOCUST_USERS
+    if users := flood_users(context.profile, disposable=context.cluster.disposable):
+        return users
     return DEFAULT_PROBE_USERS if traffic.locustfile is None else traffic.locustfile.users
 
 

@@ -16,6 +16,7 @@ from evenkeel.base.timing import clock
 from evenkeel.chaos.safety import workers
 
 MESSAGE = "interrupted; the running experiment was ended early"
+SIGNALS = (signal.SIGINT, signal.SIGTERM)
 
 requests_to_end: list[int] = []
 """The signals by which this process has been asked to end."""
@@ -44,7 +45,7 @@ def track_signals() -> Iterator[Callable[[], bool]]:
     def was_interrupted() -> bool:
         with suppress(BlockingIOError):
             received.update(os.read(reader, 4096))
-        return not received.isdisjoint({signal.SIGINT, signal.SIGTERM})
+        return not received.isdisjoint(SIGNALS)
 
     try:
         yield was_interrupted
@@ -66,7 +67,7 @@ def describe(error: BaseException) -> str:
 
 
 @contextmanager
-def graceful_shutdown() -> Iterator[Sequence[str]]:
+def graceful_shutdown(signals: Sequence[int] = SIGNALS) -> Iterator[Sequence[str]]:
     """Raise `Interrupted` on the first SIGINT or SIGTERM, and ignore later ones so that the rollback can finish.
 
     A signal that was already ignored, as in a shell's background job, stays ignored. The yielded list gets the name of
@@ -85,8 +86,15 @@ def graceful_shutdown() -> Iterator[Sequence[str]]:
             received.append(_causes.pop() if _causes else signal.Signals(number).name)
             raise Interrupted(received[0])
 
-    with clock.interruptible(check) if worker else _handling(handle):
+    with clock.interruptible(check) if worker else _handling(handle, signals):
         yield received
+
+
+@contextmanager
+def surviving_sigterm() -> Iterator[None]:
+    """Let a SIGTERM that would kill this process raise `Interrupted` instead. Ctrl-C keeps its meaning."""
+    with graceful_shutdown([signal.SIGTERM] if signal.getsignal(signal.SIGTERM) is signal.SIG_DFL else []):
+        yield
 
 
 @contextmanager
@@ -98,7 +106,7 @@ def collected_signals() -> Iterator[Sequence[int]]:
 
 
 @contextmanager
-def _handling(handle: Callable[[int, FrameType | None], None]) -> Iterator[None]:
+def _handling(handle: Callable[[int, FrameType | None], None], signals: Sequence[int] = SIGNALS) -> Iterator[None]:
     """An ignored signal stays ignored. This does nothing outside the main thread, where Python allows no handlers."""
 
     def note(number: int, frame: FrameType | None) -> None:
@@ -106,7 +114,7 @@ def _handling(handle: Callable[[int, FrameType | None], None]) -> Iterator[None]
         handle(number, frame)
 
     gets_signals = threading.current_thread() is threading.main_thread()
-    previous = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM) if gets_signals}
+    previous = {number: signal.getsignal(number) for number in signals if gets_signals}
     try:
         for number, handler in previous.items():
             if handler is not signal.SIG_IGN:

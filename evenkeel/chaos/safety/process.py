@@ -110,6 +110,25 @@ def terminate_group(pid: int, timeout_s: float = TERMINATION_GRACE_S) -> None:
                     break
 
 
+def terminate_tree(pid: int, stop_signal: int = signal.SIGTERM) -> list[Process]:
+    """Send `stop_signal` to a process and its descendants, and return them.
+
+    Each is paused first, so that it neither starts a child unseen, nor runs its next command when a child ends.
+    """
+    tree, unvisited = [], [pid]
+    while unvisited:
+        with suppress(psutil.Error, ProcessLookupError):  # it has ended, or is another user's
+            process = psutil.Process(unvisited.pop())
+            tree.append(Process.from_pid(process.pid))
+            process.suspend()
+            unvisited += [child.pid for child in process.children()]
+    for number in (stop_signal, signal.SIGCONT):
+        for member in tree:
+            with suppress(OSError):
+                os.kill(member.pid, number)
+    return tree
+
+
 def kill_marked(variable: str, token: str, timeout_s: float = TERMINATION_GRACE_S) -> bool:
     """Kill the processes that were started with `variable` set to `token`, and their descendants.
 

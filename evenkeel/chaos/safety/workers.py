@@ -41,3 +41,13 @@ def working(causes: Sequence[str], on_stop: Callable[[], None]) -> Iterator[None
         yield
     finally:
         del _thread.worker
+
+
+@contextmanager
+def for_all() -> Iterator[None]:
+    """Let this thread make and roll back changes that belong to the whole run, and not to its worker."""
+    worker, _thread.worker = current(), None
+    try:
+        yield
+    finally:
+        _thread.worker = worker

@@ -65,7 +65,7 @@ def executor(*sent: Requests, failing: Collection[str] = ()) -> tuple[Executor, 
     traffic = MagicMock(requests=lambda: sent, failing=lambda: set(failing), pods=list, noise={})
     traffic.unsteady = lambda: PlanTraffic.unsteady(traffic)
     traffic.settle.return_value = {}
-    traffic.stalled.return_value = set()
+    traffic.stalled.return_value = traffic.relieve.return_value = set()
     traffic.journeys = ["buy"]
     traffic.settle_again = lambda names, *_: traffic.settle.return_value if names else {}
     traffic.entries.return_value = frozenset()
@@ -172,11 +172,22 @@ def test_a_stuck_worker_is_found_although_no_work_was_accepted_during_the_fault(
     killed = trial(KILL, *traffic.requests())
     traffic.await_new_work = lambda since: since + 1
     traffic.settle = lambda until, _: {"buy": Settlement(9, 2 if until > killed.healthy else 0, "")}
-    traffic.settle_again = lambda *_: {"buy": Settlement(9, 0, "")}
+    traffic.settle_again = lambda *_: {"buy": Settlement(9, 0 if restarted else 2, "")}
     traffic.stalled = lambda journeys, *_: set() if restarted else set(journeys)
     recorded = running.repair(SHOP, killed)
     assert recorded is not None
     assert (recorded.resumed, recorded.stalled) == ({"buy": WEB}, ["buy"])
+
+
+def test_a_worker_that_catches_up_in_a_pause_is_not_restarted_and_the_run_cannot_pass(restarted: list[str]) -> None:
+    running, traffic = executor(requests(WEB), journey())
+    traffic.settle.return_value = {"buy": Settlement(9, 9, "")}
+    traffic.settle_again = lambda names, *_: {
+        name: Settlement(9, 0 if traffic.relieve.called else 9, "") for name in names
+    }
+    traffic.stalled = lambda journeys, *_: set(journeys)
+    recorded = after_kill(running)
+    assert (restarted, recorded.work["buy"].lost, running.repairer.unexplained_reliefs(SHOP, [])) == ([], 0, ["buy"])
 
 
 def test_a_stuck_worker_is_shown_by_its_work_although_a_broken_service_has_failed_the_same_journey() -> None:
@@ -191,7 +202,7 @@ def test_a_stuck_worker_is_not_taken_for_incurable_damage_of_the_faults_target(r
     running, traffic = executor(requests(WEB), replace(journey(), entries=frozenset({WEB})))
     traffic.entries.return_value = frozenset({WEB})
     traffic.settle.return_value = {"buy": Settlement(54, 54, "")}
-    traffic.settle_again = lambda *_: {"buy": Settlement(54, 0, "")}
+    traffic.settle_again = lambda *_: {"buy": Settlement(54, 0 if "api" in restarted else 54, "")}
     traffic.stalled = lambda journeys, *_: set() if "api" in restarted else set(journeys)
     recorded = running.repair(shop, trial(fault(Stage.CRASH, WEB), *traffic.requests()))
     assert recorded is not None

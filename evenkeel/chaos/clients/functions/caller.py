@@ -118,12 +118,12 @@ class Attempt:
 
     def _run(self) -> None:
         try:
-            self._processes.record()
-            self.value = self._function()
-            if inspect.isawaitable(self.value):
-                asyncio.run_coroutine_threadsafe(self._await(self.value), _shared_loop.get()).result()
-            elif isinstance(self.value, Future):
-                self.value = self.value.result()
+            with self._processes.recording():
+                self.value = self._function()
+                if inspect.isawaitable(self.value):
+                    asyncio.run_coroutine_threadsafe(self._await(self.value), _shared_loop.get()).result()
+                elif isinstance(self.value, Future):
+                    self.value = self.value.result()
         except BaseException as error:  # pytest's outcomes are not `Exception`s
             self.error = error
         self.ended = clock.now()

@@ -40,6 +40,7 @@ from evenkeel.chaos.safety import interrupt
 
 __all__ = ["Journey", "JourneyError", "Settlement", "check_without_importing", "mentions_any"]
 
+RATE = 2.0
 CLEANED_UP = "its fixtures have been cleaned up; read this within the journey's block"
 
 
@@ -60,7 +61,7 @@ class Journey:
         self,
         source: str | Callable[[], object],
         *,
-        rate: float = 2,
+        rate: float = RATE,
         timeout_s: float = 10,
         backoff: Backoff | None = None,
     ) -> None:

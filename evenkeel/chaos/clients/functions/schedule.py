@@ -50,6 +50,7 @@ class Schedule:
         self.last_exception: BaseException | None = None
         self.messages: dict[float, str] = {}  # of exceptions, by the start of the call; free text, so never saved
         self.throttled: list[float] = []  # when a call was refused with status 429, or left out after that
+        self.is_paused = False  # the calls that are due meanwhile are left out
         self._backoff = backoff
         self._function = function
         self._judge = judge or error_of
@@ -107,7 +108,7 @@ class Schedule:
 
     def _call(self) -> None:
         with self._lock:
-            if self._end < NEVER:
+            if self._end < NEVER or self.is_paused:
                 return
             start = clock.now()
             if self._backoff is not None and self._backoff.is_paused(start):

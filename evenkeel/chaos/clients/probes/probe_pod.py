@@ -14,6 +14,7 @@ import secrets
 import threading
 from base64 import b64encode
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from http import HTTPStatus
 from typing import Any
 
@@ -59,6 +60,7 @@ BLOCKED_AFTER_S = 5.0  # a request that a NetworkPolicy forbids counts as blocke
 MAX_LAG_S = 3.0  # a log that is older does not show the current state
 MIN_REPORTED_S = 0.5
 FINAL_LOG_READ_TIMEOUT_S = 20.0  # for a pod's node to respond again after the recovery
+END_TIMEOUT_S = 10.0  # for a kubelet to report that a deleted pod has ended; that of a lost node never does
 LOG_OVERLAP_LINES = 50  # lines that each poll reads again
 WHOLE_LOG_TAIL_LINES = 1_000_000  # more than any log has
 
@@ -360,10 +362,15 @@ def removals(cluster: Cluster, run: str, probes: Sequence[Probe], namespace: str
 
 @rollback_action("delete-probe-pods")
 def remove(cluster: Cluster, run: str, namespace: str = "") -> None:
+    """Return only once the pods send nothing any more. A deletion without a grace period would not show that."""
     rest = Rest.for_cluster(cluster)
     query = {"labelSelector": f"{RUN_ID_LABEL}={run}"}
     namespace = namespace or run_namespace.namespace(cluster)
-    rest.delete(resource_path("pods", namespace), query, {"gracePeriodSeconds": 0}, timeout_s=30.0)
+    pods = resource_path("pods", namespace)
+    rest.delete(pods, query, {"gracePeriodSeconds": 1}, timeout_s=30.0)
+    with suppress(RestError):
+        wait_until(lambda: all(map(_prober_end, rest.items(pods, Pod, query))), END_TIMEOUT_S)
+    rest.delete(pods, query, {"gracePeriodSeconds": 0}, timeout_s=30.0)
     rest.delete(resource_path("configmaps", namespace), query, timeout_s=30.0)
 
 

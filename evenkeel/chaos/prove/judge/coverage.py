@@ -175,9 +175,9 @@ def was_masked(application: Application, trial: Trial, test: PlannedTest) -> boo
 def _with_gaps(application: Application, trial: Trial, test: PlannedTest) -> list[Requests]:
     """Return the test's clients that have missed a part of the fault.
 
-    The probes of a service that had to be restarted, and those of its callers, are ignored.
+    The probes of a service that had to be repaired, and those of its callers, are ignored.
     """
-    broken = {caller for service in trial.restarted for caller in application.callers_of(service)}
+    broken = {caller for service in trial.repaired for caller in application.callers_of(service)}
     return [
         requests
         for requests in _reaching(application, trial, test)

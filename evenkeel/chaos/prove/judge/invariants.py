@@ -37,6 +37,7 @@ from evenkeel.kube.clusters.nodes.pod_filter import LOSS_S
 from evenkeel.report.wording import count
 
 MIN_HARM_S = 2.0  # a circuit breaker needs some failures to open
+RELIEVED = ", and recovered only after a pause of all requests"
 
 
 def availability(scene: Scene) -> Iterator[Occurrence]:
@@ -299,7 +300,8 @@ def _broken_journeys(scene: Scene) -> Iterator[Occurrence]:
 def _still_failing(trial: Trial, requests: Requests | None) -> str:
     latest = trial.failures(requests)[-FAINT:] if requests else []  # the earlier ones are due to the fault itself
     what = f"{requests.label} still failed ({usual_error(latest)})" if requests else "a pod was not Ready"
-    return f"{what} {trial.ended - trial.healthy:.0f} s after the fault was over"
+    is_relieved = requests is not None and (requests.service or requests.name) in trial.relieved
+    return f"{what} {trial.ended - trial.healthy:.0f} s after the fault was over{RELIEVED if is_relieved else ''}"
 
 
 def integrity(scene: Scene) -> Iterator[Occurrence]:

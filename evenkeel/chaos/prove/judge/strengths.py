@@ -16,9 +16,9 @@ def measure(scene: Scene) -> DependencyOutcome | None:
     """
     trial, call = scene.trial, scene.application.call(scene.test)
     policy_probes = [probe for probe in trial.of([call.caller]) if probe.is_defined and probe.is_real]
-    # A caller that had to be restarted did not recover by itself. It counts as recovered if its requests failed during
+    # A caller that had to be repaired did not recover by itself. It counts as recovered if its requests failed during
     # the fault and no longer did at the end.
-    recovers = Recovery.NO if call.caller in trial.restarted else Recovery.UNKNOWN
+    recovers = Recovery.NO if call.caller in trial.repaired else Recovery.UNKNOWN
     probes_of_no_service = (requests for requests in trial.of([""]) if not requests.is_users)
     clients = (*policy_probes, *scene.own_clients, *probes_of_no_service)
     sent = [(client, client.started_between(trial.in_place, trial.lifted)) for client in clients]

@@ -175,6 +175,7 @@ class Trial:
     noise: Mapping[str, float] = field(default_factory=dict)  # the share of each client's calls that fails undisturbed
     failing: Collection[str] = ()  # the services that still failed, or were not Ready, at the end
     restarted: Mapping[str, bool] = field(default_factory=dict)  # the services that were restarted: whether it helped
+    relieved: Collection[str] = ()  # the services and journeys that recovered once our requests had paused
     cured_by: Mapping[str, str] = field(default_factory=dict)  # for the others, the service whose restart helped
     work: Mapping[str, Settlement] = field(default_factory=dict)  # by the name of a journey
     resumed: Mapping[str, str] = field(default_factory=dict)  # by broken journey, the service whose restart cured it
@@ -189,6 +190,11 @@ class Trial:
     was_stopped: bool = False  # a total outage that nobody accepted has ended the fault
     has_overlapped: bool = False  # other lanes had faults meanwhile, and their clients are left out
     cpu_wait: float = 0.0  # the share of the time in which a process had no CPU, if all nodes share a machine
+
+    @property
+    def repaired(self) -> set[str]:
+        """What got a restart, or needed a pause of our requests."""
+        return {*self.restarted, *self.relieved}
 
     def of(self, services: Collection[str]) -> list[Requests]:
         return [requests for requests in self.requests if requests.service in services]

@@ -50,7 +50,7 @@ class LateDamage:
         return not self._is_overloaded and not failing.isdisjoint(self._latest)
 
     def occurrences(self, application: Application, repairer: Repairer) -> Iterator[Occurrence]:
-        """Restart the services that had recovered and keep failing now, and yield a weakness for each.
+        """Repair the services that had recovered and keep failing now, and yield a weakness for each.
 
         After an overload nothing is done, because healthy services fail too and a restart adds load.
         """
@@ -65,7 +65,10 @@ class LateDamage:
         requests = {
             client.service: client for client in traffic.requests() if client.service in failing and client.is_failing
         }
-        for service, has_helped in repairer.restart(application, requests).items():
+        restarted = repairer.restart(application, requests)
+        relieved = repairer.just_relieved & requests.keys()
+        roots = {name: True for name in sorted(relieved) if application.is_root(name, relieved)}
+        for service, has_helped in (roots | restarted).items():
             if service not in self._latest:
                 continue  # it has failed as a bystander of the latest fault
             test, experiment, healthy = self._latest[service]

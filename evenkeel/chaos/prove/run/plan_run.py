@@ -106,6 +106,7 @@ class PlanRun:
 
     def __init__(self, scope: Scope, settings: Settings, seconds: float, *, is_default_time: bool = False) -> None:
         deadline = clock.now() + seconds
+        self.seconds = seconds
         self.scope = scope
         self.settings = settings
         self.findings = Findings(Weaknesses(self._complete))
@@ -186,7 +187,9 @@ class PlanRun:
         """What the run has left broken."""
         unrelated = {*self._degraded, *(name for name, was in dict(self._repairer.broken_before).items() if was)}
         broken = sorted(filter(None, (self._repairer.broken - unrelated) | self._traffic.given_up))
-        errors = dict.fromkeys(self._repairer.problems)
+        errors = [*dict.fromkeys(self._repairer.problems)]
+        relieved = self._repairer.unexplained_reliefs(self.estimates.application, self.findings.weaknesses.confirmed)
+        errors += [f"{name} recovered only after a pause of all requests; test it alone" for name in relieved]
         if broken and any(result.starvation for result in self.findings.experiments[-1:]):
             return [*errors, f"Still failing in the overloaded cluster: {', '.join(broken)}."]
         return [*errors, *(f"{name} still fails, and needs your attention" for name in broken)]
@@ -511,7 +514,7 @@ class PlanRun:
         history = history_file.keep(history, self.settings.run_directory, blocks[0].run.id)
         with self._lock:
             result = self._add(history, number)
-            is_typical = result.verdict == PASS and not suspected and not (trial and trial.restarted)
+            is_typical = result.verdict == PASS and not suspected and not (trial and trial.repaired)
             self._replanner.learn_from(application, fault, clock.now() - started if is_typical else None)
             if fault.is_required:
                 self._replanner.credit(fault, clock.now() - started)

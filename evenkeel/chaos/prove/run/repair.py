@@ -1,5 +1,8 @@
 """Restarts what a fault has left broken, so that the fault can be repeated and no later one is blamed.
 
+Our own requests may be what keeps a service down, as in a retry storm, and no restart helps then. So they pause before
+each restart, and before anything is given up. What recovers in a pause is *relieved*, and still has its weakness.
+
 A journey is stalled if its calls succeed but its new work keeps being lost. It is given up if nothing has cured it.
 """
 
@@ -11,7 +14,7 @@ from functools import partial
 from math import ceil, inf
 
 from evenkeel.base import progress
-from evenkeel.base.result.plan import Invariant
+from evenkeel.base.result.plan import Invariant, Weakness
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import run_concurrently
 from evenkeel.chaos.clients.functions.journeys import Settlement
@@ -27,6 +30,8 @@ from evenkeel.chaos.prove.run.traffic import PlanTraffic
 from evenkeel.kube.clusters.cluster import ClusterError
 
 CURE_TIMEOUT_S = 20.0
+PAUSE_S = 15.0  # for the requests in flight to time out, and for queues to drain
+LAST_PAUSE_S = 45.0  # nothing else is tried after it
 # A sample of new work is large enough to expect this many losses. It then has none by chance in under 1% of all cases.
 EXPECTED_LOSSES = 5
 LOST_BY_RESTART = "a healthy service had to be restarted, which may itself have lost the work"
@@ -51,11 +56,14 @@ class Repairer:
     broken_before: dict[str, bool] = field(default_factory=dict)  # whether each has failed since before any fault
     stalled: set[str] = field(default_factory=set)  # the journeys whose work is not done any more
     restarted: set[str] = field(default_factory=set)
+    relieved: set[str] = field(default_factory=set)  # services and journeys
+    just_relieved: set[str] = field(default_factory=set)  # those of the latest repair
     cures: dict[str, str] = field(default_factory=dict)  # by journey, the service whose restart has cured it before
     cured_after: set[tuple[str, frozenset[str]]] = field(default_factory=set)  # each journey, with what it had lost
     problems: list[str] = field(default_factory=list)
     _disturbed: dict[str, float] = field(default_factory=dict)  # by journey, until when
     _tried: set[str] = field(default_factory=set)  # the healthy services that were restarted after the latest fault
+    _has_paused: bool = False  # in the latest repair, and since the latest restart
     _searched_in_vain: set[str] = field(default_factory=set)  # the journeys for which every restart was tried
     _no_correction: set[tuple[str, frozenset[str]]] = field(default_factory=set)  # restarts that fixed no work
 
@@ -83,9 +91,37 @@ class Repairer:
     def note_end(self) -> None:
         """Count as broken what keeps failing at the end of the run. A pod may just be starting."""
         self.traffic.wait_until_steady(self.traffic.failing() - self.broken, CURE_TIMEOUT_S)
+        self._begin_repair()
+        self._relieve(self.traffic.failing() | self._failing_journeys(), LAST_PAUSE_S)
         self.broken.clear()
         self.broken |= self.traffic.failing()
         self._note_journeys(self.traffic.requests())
+
+    def unexplained_reliefs(self, application: Application, weaknesses: Iterable[Weakness]) -> list[str]:
+        """Return what was relieved, but is connected to none of the confirmed `weaknesses`. The run can't pass then."""
+        weak = {weakness.service for weakness in weaknesses if weakness.invariant in LASTING}
+        return [
+            name
+            for name in sorted(self.relieved)
+            if not application.may_need([name] if name in application.services else self.traffic.entries(name), weak)
+        ]
+
+    def _begin_repair(self) -> None:
+        self.just_relieved, self._has_paused = set(), False
+
+    def _failing_journeys(self) -> set[str]:
+        return {client.name for client in self.traffic.requests() if client.journey and client.is_failing}
+
+    def _relieve(self, broken: set[str], seconds: float = PAUSE_S) -> set[str]:
+        """Pause our requests for the `broken` services or journeys, and return those that are still broken."""
+        if broken and not (self._has_paused or self.was_interrupted()):
+            recovered = self.traffic.relieve(seconds)
+            for names in (self.relieved, self.just_relieved):
+                names.update(recovered)
+            self.broken.difference_update(recovered)
+            self._has_paused = True
+            return broken.difference(recovered)
+        return broken
 
     def _note_journeys(self, requests: Iterable[Requests]) -> None:
         given_up = self.traffic.given_up
@@ -107,12 +143,14 @@ class Repairer:
         # A failing service that the fault should not have affected is not marked as broken. `LateDamage` looks at it
         # later.
         self.broken.difference_update(cured_by)
+        self._relieve(affected & {*trial.failing} & traffic.failing())
         self.broken |= traffic.failing() & affected
         incurable = sorted(
             name for name, has_helped in trial.restarted.items() if name in self.broken and not has_helped
         )
         trial = replace(trial, cured_by=cured_by, incurable=incurable)
-        return self._after_services(application, trial, is_overloaded=is_overloaded)
+        trial = self._after_services(application, trial, is_overloaded=is_overloaded)
+        return replace(trial, relieved=sorted(self.just_relieved))
 
     def _after_services(self, application: Application, trial: Trial, *, is_overloaded: bool) -> Trial:
         """Repair the failing journeys, check the work of all journeys, and return the trial with the results.
@@ -150,13 +188,21 @@ class Repairer:
     ) -> dict[str, bool]:
         """Restart the failing services, dependencies before their callers. Return whether each restart has helped.
 
-        A caller that recovers together with its dependency is not restarted, and is not in the result. `known` has
-        services that are known not to recover, which are treated as failing from the start.
+        What is relieved, or recovers together with its dependency, is not restarted, and is not in the result. `known`
+        has services that are known not to recover, which are treated as failing from the start.
         """
         traffic = self.traffic
         helped: dict[str, bool] = {}
         left, tried = {*failing, *known}, set[str]()
-        while roots := [name for name in sorted(left - tried) if application.is_root(name, left)]:
+        self._begin_repair()
+
+        def next_roots() -> list[str]:
+            return [name for name in sorted(left - tried) if application.is_root(name, left)]
+
+        while next_roots():
+            left = self._relieve(left)
+            if not (roots := next_roots()):
+                break
             tried.update(roots)
             progress.record(f"restarting what does not recover by itself: {', '.join(roots)}")
             restarted = run_concurrently(partial(self._restart, application), roots)
@@ -181,7 +227,7 @@ class Repairer:
         cured: dict[str, set[str]] = {}
         roots = [name for name in stuck if application.is_root(name, stuck)]
         for name in self._candidates(application.nearest_first(roots), {*restarted, *application.failing}):
-            if not (left := stuck.difference(*cured.values())):
+            if not (left := self._relieve(stuck.difference(self.just_relieved, *cured.values()))):
                 break
             if not self._try_restart(application, name):
                 return cured | {name: set()}
@@ -227,6 +273,12 @@ class Repairer:
         # The calls that were accepted while the earlier ones were checked are the first sample.
         unknown = {name: size for name, size in samples.items() if name not in relapsed}
         first_sample = {*relapsed, *traffic.stalled(unknown, checked_from, has_known_cure)}
+        if first_sample:  # a worker that only can't keep up with our calls catches up in a pause
+            self._relieve(first_sample)
+            done = {name: each for name, each in traffic.settle_again(first_sample, until).items() if _is_done(each)}
+            for names in (self.relieved, self.just_relieved):
+                names.update(done)
+            work, first_sample = work | done, first_sample - done.keys()
         resumed, incurable = self._search_cure(application, trial, first_sample, stalled)
         self.stalled |= incurable
         # Work that seemed lost may only have been waiting for the restarted service, so check it again.
@@ -265,7 +317,7 @@ class Repairer:
             }
             if journeys and attempt not in self._no_correction and self._try_restart(application, name):
                 rechecked = self.traffic.settle_again(journeys, until)
-                corrected |= {journey: name for journey, work in rechecked.items() if not (work.lost or work.problem)}
+                corrected |= {journey: name for journey, work in rechecked.items() if _is_done(work)}
                 if name not in corrected.values():
                     self._no_correction.add(attempt)
         return corrected
@@ -286,7 +338,7 @@ class Repairer:
         left = failing(failed, timeout_s=CURE_TIMEOUT_S if trial.restarted else 0)
         as_before = {name: self.cures[name] for name in failed - left if self.cures.get(name) in trial.restarted}
         cured, left = self._search_cure(application, trial, left, failing)
-        return as_before | cured, failing(left)
+        return as_before | cured, self._relieve(failing(left))
 
     def _search_cure(
         self, application: Application, trial: Trial, broken: set[str], still_broken: Callable[[set[str]], set[str]]
@@ -305,6 +357,7 @@ class Repairer:
         # even if the plan has no rollout of it.
         unhealthy = {name for known in entries if len(known) == 1 for name in known}
         for name in self._candidates(likeliest_first, spared, unhealthy):
+            broken -= (failing := broken & self._failing_journeys()) - self._relieve(failing)
             if not broken or not self._try_restart(application, name):
                 break
             untried.remove(name)
@@ -332,6 +385,7 @@ class Repairer:
 
     def _restart(self, application: Application, name: str) -> bool:
         self.restarted.add(name)
+        self._has_paused = False
         try:
             for app in application.services[name].apps:
                 health.restart(self.settings, app, self.was_interrupted)
@@ -341,6 +395,10 @@ class Repairer:
         finally:
             self._note_disturbance(clock.now())
         return not self.was_interrupted()
+
+
+def _is_done(work: Settlement) -> bool:
+    return not (work.lost or work.problem)
 
 
 def _losing(work: Mapping[str, Settlement]) -> dict[str, Settlement]:

@@ -8,6 +8,7 @@ import threading
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
+from functools import partial
 from math import inf
 
 from msgspec.structs import replace
@@ -45,9 +46,11 @@ from evenkeel.chaos.history.calls import by_name
 from evenkeel.chaos.history.follower import Follower
 from evenkeel.chaos.history.pod_lives import PodLife, PodLives
 from evenkeel.chaos.history.probe import Probe
-from evenkeel.chaos.prove.judge.trial import Requests
+from evenkeel.chaos.prove.judge.trial import FLAPPING_S, Requests
 from evenkeel.chaos.prove.plan.durations import CLIENT_STEADY_S
 from evenkeel.chaos.prove.plan.model import Application, Clients, Lane
+from evenkeel.chaos.prove.run.pauses import Pauses
+from evenkeel.chaos.safety import workers
 from evenkeel.kube.objects.networking import Service
 from evenkeel.kube.rest import Rest, resource_path
 
@@ -56,6 +59,7 @@ SAMPLE_TIMEOUT_S = 30.0
 NEW_CALLS = 2
 RECHECK_PATIENCE_S = 8.0
 MAX_READING_AGE_S = 0.2
+LOOK_S = FLAPPING_S + 2 * CLIENT_STEADY_S  # how long requests must succeed after a pause
 DNS = replace(routes.DNS_PROBE, name="cluster DNS", interval_s=service_requests.HEALTH_INTERVAL_S)
 
 
@@ -101,6 +105,9 @@ class PlanTraffic:
         self._hidden: Collection[str] = ()
         self._since = -inf  # the earlier calls of the probes are forgotten
         self._views: set[PlanTraffic] = set()
+        self._whole = self  # of which the views are copies
+        self._pauses = Pauses()
+        self._awaiting_pause: set[str] = set()
         self._reading = _LatestReading()
         self._services_by_port: dict[int, str] = {}
         self._locust: UserTraffic | None = None
@@ -150,15 +157,16 @@ class PlanTraffic:
         if not lane:
             yield self
             return
-        view = copy.copy(self)
-        view._lane, view._hidden = lane, hidden
-        view._journeys = [journey for journey in self._journeys if self.entries(journey.name) <= lane]
-        view._overlapping = [journey for journey in self._overlapping if journey in view._journeys]
-        self._views.add(view)
-        try:
-            yield view
-        finally:
-            self._views.remove(view)
+        with self._pauses.measuring():
+            view = copy.copy(self)
+            view._lane, view._hidden = lane, hidden
+            view._journeys = [journey for journey in self._journeys if self.entries(journey.name) <= lane]
+            view._overlapping = [journey for journey in self._overlapping if journey in view._journeys]
+            self._views.add(view)
+            try:
+                yield view
+            finally:
+                self._views.remove(view)
 
     def of_all_lanes(self) -> list[Requests]:
         """Return the `requests`, including those that this view hides."""
@@ -297,14 +305,60 @@ class PlanTraffic:
         if self._lane:  # other lanes use the same pods
             return
         relay.avoid(self.context.cluster, avoided)
-        if not self._needs_restart(avoided):
-            return
+        if self._needs_restart(avoided):
+            self._probes.stop()
+            self._start_probes(avoided)
+
+    def _start_probes(self, avoided: Collection[str]) -> None:
         requests = self._wanted()
-        self._probes.stop()
         if not placements.candidates(self.context, avoided):
             requests = [probe for probe in requests if probe.outside]
-        self._probes = probes.patient(self.context, requests, avoided)
-        self._probes.start()
+        sending = probes.patient(self.context, requests, avoided)
+        for each in (self, *self._views):
+            each._probes = sending
+        sending.start()
+
+    def relieve(self, seconds: float) -> set[str]:
+        """Send nothing for `seconds`, and then send again. Return the services and journeys that have recovered so.
+
+        All clients pause, because a request to any service may reach a broken one. Locust runs only during a fault.
+        """
+        self._awaiting_pause |= self._broken()  # these may recover while other lanes end their faults
+        return self._pauses.take(partial(self._whole._relieve, seconds))
+
+    def _broken(self) -> set[str]:
+        journeys = {client.name for client in self.requests() if client.journey and client.is_failing}
+        return (self.unsteady() | journeys) - {""}
+
+    def _relieve(self, seconds: float) -> set[str]:
+        broken = self._broken() | self._awaiting_pause
+        self._awaiting_pause.clear()
+        progress.record(f"sending nothing for {seconds:.0f} s, in case our own requests keep a service down")
+        for journey in self._journeys:
+            journey.schedule.is_paused = True
+        with workers.for_all():
+            self._probes.stop()
+            clock.sleep(seconds)
+            self._start_probes(())
+        for journey in self._journeys:
+            journey.schedule.is_paused = False
+        resumed = clock.now()
+        clock.sleep(CLIENT_STEADY_S)
+        # A collapse may return with the load, so only a failure is an early answer.
+        wait_until(lambda: broken <= self._failing_since(resumed), LOOK_S - CLIENT_STEADY_S)
+        clients = self.requests()
+        unproven = (client for client in clients if not (client.is_steady and client.started_between(resumed, inf)))
+        recovered = broken - self.unready() - {client.service or client.name for client in unproven}
+        if recovered:
+            progress.record(f"recovered without a restart: {', '.join(sorted(recovered))}")
+        return recovered
+
+    def _failing_since(self, start: float) -> set[str]:
+        return self.unready() | {
+            client.service or client.name
+            for client in self.requests()
+            if client.is_failing and not all(call.ok for call in client.started_between(start, inf))
+        }
 
     def _wanted(self) -> list[Probe]:
         return [*self.probes, *([DNS] if routes.DNS in service_requests.allowed_routes(self._profile) else [])]

@@ -181,6 +181,18 @@ def test_dns_name_that_resolves_to_a_dead_pod_is_refused(
     assert outcomes(run(probe, names.resolver(tmp_path))[1]) == {ProbeOutcome.REFUSED}
 
 
+def test_prober_handles_sigterm_which_the_first_process_of_a_container_would_ignore(
+    names: FakeDns, tmp_path: Path
+) -> None:
+    probe, requests = replace(http(free_port()), interval_s=inside.INTERVAL_S), tmp_path / "requests"
+    requests.write_bytes(inside.request_entry(probe))
+    arguments = inside.arguments(KEY, 30, [probe], str(names.resolver(tmp_path)), str(requests))
+    with subprocess.Popen([inside.binary(ARCHITECTURE), *arguments], stdout=subprocess.PIPE) as process:
+        process.stdout.readline()
+        process.terminate()
+        assert process.wait() == 128 + signal.SIGTERM
+
+
 def test_paused_prober_leaves_a_gap_and_no_outage(
     serve: Callable[[bytes | None], int], names: FakeDns, tmp_path: Path
 ) -> None:

@@ -4,7 +4,7 @@
  *     prober KEY SECONDS RESOLV_CONF REQUESTS [KIND HOST PORT]...
  *
  * KEY          identifies this process's log.
- * SECONDS      is how long it runs.
+ * SECONDS      is how long it runs, unless it gets SIGTERM.
  * RESOLV_CONF  is the path of the pod's /etc/resolv.conf, which names the cluster's DNS server and domain.
  * REQUESTS     is a file, because a request may contain a secret. For each target it has a line
  *              "INTERVAL TIMEOUT MIN_STATUS MAX_STATUS REQUEST_SIZE EXPECTED_SIZE REUSE COOKIE_OFFSET", followed by
@@ -43,6 +43,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -873,8 +874,15 @@ static void read_resolv_conf(const char *path)
 
 int relay(void); /* relay.c */
 
+/* Without a handler, the first process of a container ignores SIGTERM, and would send until it is killed. */
+static void terminate(int number)
+{
+	_exit(128 + number);
+}
+
 int main(int argc, char **argv)
 {
+	signal(SIGTERM, terminate);
 	if (argc == 2 && !strcmp(argv[1], "relay"))
 		return relay();
 	static struct pollfd polled[MAX_PROBES];
