@@ -23,6 +23,7 @@ from evenkeel.chaos.history.calls import Call, CallHistory
 from evenkeel.chaos.history.pod_lives import PodLives
 from evenkeel.chaos.prove.judge.diagnosis import diagnose
 from evenkeel.chaos.prove.run import health
+from evenkeel.chaos.prove.run.execution import Executor
 from evenkeel.chaos.prove.run.late_damage import LateDamage
 from evenkeel.chaos.prove.run.pauses import Pauses
 from evenkeel.chaos.prove.run.repair import LAST_PAUSE_S, PAUSE_S, Repairer
@@ -185,6 +186,17 @@ def test_a_bystander_that_recovers_in_the_pause_of_another_service_is_not_forgot
     shop.down = {WEB, BLOG}
     clock.sleep(10)
     assert repairer.unexplained_reliefs(SHOP, weaknesses(repaired(repairer))) == [BLOG]
+
+
+def test_a_pause_does_not_erase_that_the_control_group_has_failed_during_the_repair(shop, repairer):
+    shop.down, shop.drains_s, ended = {WEB, BLOG}, inf, clock.now()
+    clock.sleep(10)
+    shop.down = {WEB}
+    bystander = requests(BLOG)
+    recorded = Executor(repairer.traffic, repairer).repair(
+        SHOP, trial(KILL, requests(WEB, Failing(1)), bystander, ended=ended)
+    )
+    assert recorded.failed_in_repair == [bystander.name]
 
 
 def test_a_run_ends_with_a_longer_pause_for_what_is_still_down(shop, repairer):

@@ -208,7 +208,7 @@ class Executor:
         Their failures show that something else, such as an overload, may have kept the repair from working.
         """
         steady = {requests.name for requests in trial.requests}
-        requests = [requests for requests in self.traffic.requests() if requests.name in steady]
+        requests = [each for each in (*self.traffic.before_pauses, *self.traffic.requests()) if each.name in steady]
         since = replace(trial, injected=trial.ended, ended=clock.now(), requests=requests, pods=self.traffic.pods())
         return [failed.name for failed in control_group.failed_members(since, application)]
 

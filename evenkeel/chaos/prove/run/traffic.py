@@ -106,6 +106,7 @@ class PlanTraffic:
         self._since = -inf  # the earlier calls of the probes are forgotten
         self._views: set[PlanTraffic] = set()
         self._whole = self  # of which the views are copies
+        self.before_pauses: list[Requests] = []  # the calls of the probes that pauses have ended
         self._pauses = Pauses()
         self._awaiting_pause: set[str] = set()
         self._reading = _LatestReading()
@@ -336,6 +337,7 @@ class PlanTraffic:
         progress.record(f"sending nothing for {seconds:.0f} s, in case our own requests keep a service down")
         for journey in self._journeys:
             journey.schedule.is_paused = True
+        self.before_pauses += (client for client in self.requests() if client.probe)
         with workers.for_all():
             self._probes.stop()
             clock.sleep(seconds)
@@ -582,4 +584,6 @@ class PlanTraffic:
 
     def forget(self, before: float) -> None:
         self._since = before
-        self._probes.forget(min(view._since for view in (self, *self._views)))
+        oldest = min(view._since for view in (self, *self._views))
+        self._probes.forget(oldest)
+        self.before_pauses[:] = [client for client in self.before_pauses if client.history.end >= oldest]
