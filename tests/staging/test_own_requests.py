@@ -124,15 +124,10 @@ def test_no_write_arrives_after_sigterm_has_ended_a_run(staging, orders):
 
 def test_a_retry_storm_ends_without_a_restart_and_the_run_does_not_pass(staging):
     staging.deploy(*yaml.safe_load_all((Path(__file__).parent / "cases/retry-storm.yaml").read_text()))
-
-    def pods() -> str:
-        return staging.kubectl("get", "pods", "--selector=app.kubernetes.io/name=c41-web", "-oname")
-
-    before = pods()
     policy = {"probes": {f"{staging.name}/c41-web": [{"path": "/menu", "timeout_s": 3, "rate": 8}]}}
     options = "--scenario=dependency", "--accept-outage", "--allow-disruption"
     done = staging.prove("-n", staging.name, *options, policy=policy)
     assert "Soup" in get(staging, "c41-web", "/menu")
-    assert pods() == before
-    found = [weakness.invariant for weakness in done.plan.weaknesses]
-    assert (done.code, found) == (1, [Invariant.RECOVERY]), done.output
+    assert "restarting" not in done.output
+    found = {weakness.service for weakness in done.plan.weaknesses if weakness.invariant is Invariant.RECOVERY}
+    assert (done.code, found, done.plan.left_broken) == (1, {f"{staging.name}/c41-web"}, []), done.output

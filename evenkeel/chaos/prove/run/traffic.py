@@ -344,6 +344,7 @@ class PlanTraffic:
             self._start_probes(())
         for journey in self._journeys:
             journey.schedule.is_paused = False
+        progress.report("sending again, to see what has recovered")
         resumed = clock.now()
         clock.sleep(CLIENT_STEADY_S)
         # A collapse may return with the load, so only a failure is an early answer.
