@@ -20,7 +20,7 @@ from evenkeel.chaos.prove.plan import estimation
 from evenkeel.chaos.prove.plan.scenarios import JUDGED_BY_BLACKHOLE
 from evenkeel.chaos.prove.plan.scope import Scope, with_widest_access
 from evenkeel.chaos.prove.run.plan_run import ENDING_ERRORS, PlanRun
-from evenkeel.cli import prove_runner
+from evenkeel.cli import prove_runner, writes_text
 from evenkeel.cli.output import print_stderr, wrap_to_terminal
 from evenkeel.cli.prove_runner import Results
 from evenkeel.kube.clusters.kind import autoscalers
@@ -43,7 +43,7 @@ class PlannedFaults:
         self._of_other_tests = settings
         self._settings = settings if night.is_installed else with_widest_access(settings, self._scope)
         estimates = estimation.estimate(self._settings, self._scope)
-        self.application = estimates.application
+        self.application, self._snapshot = estimates.application, estimates.snapshot
         self._has_load_tests = any(
             workload.autoscaler and workload.namespace in night.namespaces
             for workload in all_workloads(estimates.snapshot)
@@ -69,6 +69,15 @@ class PlannedFaults:
         self._chosen = {*cases, *silences}
         if cases:
             self.leave_out(prove_runner.NOT_REACHED)
+
+    def writes(self, *, drives_autoscalers: bool) -> str:
+        """Return which requests of the chosen cases and of the load tests may write. It is empty if none may."""
+        settings, night = self._settings, self._night
+        profile, disposable = settings.load_profile(), settings.open_cluster().disposable
+        of_loads = writes_text.of_load_tests(settings, profile, self._snapshot, night.namespaces, disposable=disposable)
+        faults = writes_text.Faults(self.application, night.seconds if self._chosen else 0, is_limit=True)
+        of_faults = writes_text.of_faults(settings, profile, faults)
+        return writes_text.section(*(of_loads if drives_autoscalers else ()), *of_faults)
 
     def leave_out(self, reason: str) -> None:
         self.results = self._without_faults(reason)

@@ -10,6 +10,7 @@ import pytest
 from evenkeel.chaos.prove.plan.next_step import STOPPED
 from evenkeel.chaos.safety import run_namespace
 from evenkeel.chaos.safety.lease import RunLease
+from evenkeel.cli import writes_text
 from evenkeel.kube.clusters.kubeconfig import KubeconfigCluster
 from evenkeel.report import runs
 from tests import apiserver
@@ -111,6 +112,13 @@ def test_a_night_holds_the_lease_from_its_start_to_its_end(start, server, tmp_pa
     done = start("pytest", "--evenkeel", "-k", "test_own.py", "--run-dir=out")
     assert (done.returncode, "1 passed" in done.stdout) == (0, True), done.stdout + done.stderr
     assert "evenkeel-run" not in server.kubectl("get", "leases", "--all-namespaces")
+
+
+def test_a_night_begins_with_the_requests_that_may_write(start, tmp_path):
+    (tmp_path / "evenkeel.yaml").write_text("night: {namespaces: [shop]}\njourneys: [test_own.py::test_passes]")
+    done = start("pytest", "--evenkeel", "-k", "shop/web and rollout")
+    before_any_test = done.stderr.partition("Plan for")[0]
+    assert f"{writes_text.HEADING}\n  Journey test_passes" in before_any_test, done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("section", ["namespaces: [shop, shpo]", "namespaces: [shop], scenarios: [rolout]"])
