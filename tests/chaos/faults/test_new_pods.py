@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from evenkeel.base.timing.waiting import attempts
 from evenkeel.chaos.context.aim import LabelledPods
+from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults.pods import revisions, templates
 from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION
@@ -22,7 +23,6 @@ from evenkeel.chaos.new_pods.obstacle import Cause
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
 from evenkeel.chaos.prove.run import health
 from evenkeel.chaos.safety.rollback import IncompleteRollbackError
-from evenkeel.kube import admission
 from evenkeel.kube.clusters.cluster import ClusterError
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError, resource_path
@@ -177,11 +177,15 @@ def test_another_image_is_a_refusal(deploy, running, request, monkeypatch, kind)
 
 def test_a_tag_that_moves_after_the_trial_stops_the_rollout(deploy, running, request, monkeypatch):
     web = running(deploy("Deployment", minReadySeconds=3))
-    prepared = Chaos(web.settings, request).fault("rolling-update", start=False)
-    with pytest.raises(pytest.fail.Exception, match="another image"), prepared as rollout:
-        monkeypatch.setattr(rollouts, "DIGEST", "sha256:2")
-        rollout.start()
-        time.sleep(30)
+
+    def roll_out():
+        with Chaos(web.settings, request).fault("rolling-update", start=False) as rollout:
+            monkeypatch.setattr(rollouts, "DIGEST", "sha256:2")
+            rollout.start()
+            time.sleep(30)
+
+    with pytest.raises(pytest.fail.Exception, match="another image"):
+        roll_out()
     assert (web.lost, web.context.workload().spec) == (0, web.spec)
 
 
@@ -230,26 +234,15 @@ def test_a_pod_that_would_not_be_admitted_fails_the_test_and_the_dry_run(server,
     assert (result["verdict"], db.lost, "PodSecurity" in refusal) == ("fail", 0, True)
 
 
-def is_over_quota(workload):
-    pod = {"kind": "Pod", "metadata": {"name": "one-more"}, "spec": {"containers": [{"name": "app", "image": "app"}]}}
-    try:
-        admission.dry_run_once(workload.context.rest, "default", pod)
-    except RestError as error:
-        return admission.EXCEEDED_QUOTA in str(error)
-    return False
-
-
-@pytest.mark.parametrize(("hard", "expected"), [("3", []), ("2", [Cause.OVER_QUOTA])])
-def test_a_full_quota_has_room_for_a_replacement_and_an_overdrawn_one_has_not(server, deploy, running, hard, expected):
-    db = running(deploy("StatefulSet"))
-    server.kubectl("create", "quota", "pods", f"--hard=pods={hard}")
-    try:
-        status = {"status": {"hard": {"pods": hard}, "used": {"pods": "3"}}}
-        db.context.rest.merge(resource_path("resourcequotas", "default", "pods", "status"), status)
-        assert any(is_over_quota(db) for _ in attempts(20, 0.2))
-        assert db.causes() == expected
-    finally:
-        server.kubectl("delete", "quota", "pods")
+@pytest.mark.parametrize(("hard", "expected"), [("4", []), ("3", [Cause.OVER_QUOTA])])
+def test_a_full_quota_has_room_for_a_replacement_and_an_overdrawn_one_has_not(api, settings, hard, expected):
+    """The real API server of these tests enforces no quotas."""
+    api.admit = lambda *_: f"exceeded quota: team, requested: cpu=1,pods=1, used: cpu=4,pods=4, limited: pods={hard}"
+    status = {"hard": {"pods": hard, "services": "0"}, "used": {"pods": "4", "services": "1"}}
+    api.objects[resource_path("resourcequotas", "reference", "team")] = {"metadata": {"name": "team"}, "status": status}
+    cluster = settings.open_cluster()
+    context = ExperimentContext(cluster, cluster.rest(), settings.applications)
+    assert [obstacle.cause for obstacle in evidence.known_obstacles(context, context.app_pods())] == expected
 
 
 def test_a_deleted_config_map_is_a_defect(server, deploy, running):
