@@ -37,6 +37,8 @@ BUILDERS = {
     "evenkeel/kube/clusters/nodes/shells/pod.yaml": "evenkeel/kube/clusters/nodes/shells/pod.py",
 }
 EXEMPT = {
+    "evenkeel/chaos/new_pods/images.py": "it has the images, the user and the node constraints of a user's pod",
+    "evenkeel/chaos/new_pods/replacement.py": "it copies a pod of the user",
     "evenkeel/chaos/faults/pods/surplus_pod.py": "it copies a pod of the user",
     "evenkeel/chaos/faults/pods/rolling_update.py": "it patches a workload of the user",
     "evenkeel/chaos/load/scenarios/rolling_update.py": "it patches an adapted workload",

@@ -27,6 +27,7 @@ NOT_OUR_PROSE = {
     "interference.py": {"condition.message", "event.message"},
     "pod_lives.py": {"event.message"},
     "gcp.py": {"error.message"},
+    "images.py": {"message", "reason"},
     "hosting.py": {"status.state.waiting.reason"},
     "crashes.py": {"waiting.reason"},
     # These are labels from a closed set, which the same constants write and read.

@@ -98,7 +98,8 @@ def test_a_controller_that_applies_git_costs_no_pod(staging):
 
 def test_a_controller_that_reverts_the_rollout_is_named_and_nothing_stays(staging):
     web = fragile()
-    staging.deploy(*web)
+    staging.kubectl("create", "--field-manager=gitops", manifest=yaml.safe_dump_all(web))
+    staging.kubectl("rollout", "status", "deployment/web")
     spec = state(staging)[1]
     with repeating(lambda: staging.kubectl("replace", "--field-manager=gitops", manifest=yaml.safe_dump(web[-1]))):
         done = prove(staging, "rollout")

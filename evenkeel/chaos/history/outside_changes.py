@@ -42,6 +42,7 @@ class OutsideChange(msgspec.Struct, frozen=True, kw_only=True):
     reference: str = msgspec.field(name="subject")  # "Deployment shop/web"
     field: Field
     managers: tuple[str, ...] = ()  # Kubernetes does not record who removes a field
+    suspects: tuple[str, ...] = ()  # without `managers`, those of the enclosing part, such as the pod template
     replicas: tuple[int, int] | None = None
     is_operated: bool = False  # the object has a controller of its own, which may just react to the fault
     path: str = ""
@@ -53,6 +54,7 @@ class OutsideChange(msgspec.Struct, frozen=True, kw_only=True):
             return f"somebody deleted {self.reference}"
         who = f"field manager {', '.join(self.managers)}" if self.managers else "somebody"
         counts = f" from {self.replicas[0]} to {self.replicas[1]}" if self.replicas else ""
+        who += f", probably field manager {' or '.join(self.suspects)}," if self.suspects else ""
         return f"{who} changed {'.'.join(self.field)} of {self.reference}{counts}"
 
     @property
@@ -105,13 +107,15 @@ def between(old: Manifest, new: Manifest, watched: Collection[Field], *, was_wri
         has_unknown_author = not managers and field in differing and (is_scaled_to_zero or not was_writing)
         if has_other_manager or has_unknown_author:
             is_scaled = field == REPLICAS and field in differing and None not in values
+            named = (managers or {entry.get("manager", "") for entry in new_writes}) - own_managers
+            is_reverted = not named and field in watched and values[1] is None
+            suspects = field_managers.owners(managed, field[:2]) - own_managers if is_reverted else ()
             changes.append(
                 OutsideChange(
                     reference=_reference(new),
                     field=field,
-                    managers=tuple(
-                        sorted((managers or {entry.get("manager", "") for entry in new_writes}) - own_managers)
-                    ),
+                    managers=tuple(sorted(named)),
+                    suspects=tuple(sorted(suspects)),
                     replicas=values if is_scaled else None,
                     is_operated=any(owner.get("controller") for owner in new["metadata"].get("ownerReferences", ())),
                 )

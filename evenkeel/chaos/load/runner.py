@@ -136,6 +136,8 @@ def _attempt(
             # This raises unless Evenkeel created the cluster, so that no shared database gets a flood of writes.
             node_port_url(cluster)
         with around_scenario(block):
+            if app is not None:
+                safeguards.require_working_new_pods(block.run, app)
             context = _create_context(block.run, settings, variant)
             context.rates = rates
             described.target = described.target or f"{context.namespace}/{SERVICE_UNDER_TEST}"

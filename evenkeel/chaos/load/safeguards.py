@@ -8,13 +8,15 @@ from functools import partial
 
 from evenkeel.base.profile import Profile, matches_any_glob
 from evenkeel.base.profile.fields import MAX_LOCUST_USERS
-from evenkeel.chaos.context.application import Application
+from evenkeel.chaos.context.application import Application, resolve
 from evenkeel.chaos.experiment.experiment_run import ExperimentRun
 from evenkeel.chaos.experiment.steps import stop_conditions, unaccepted_outage
 from evenkeel.chaos.load.context import LoadContext, NotApplicableError
 from evenkeel.chaos.load.load_block import LoadTestError
 from evenkeel.chaos.load.traffic import LoadTraffic
+from evenkeel.chaos.new_pods import evidence
 from evenkeel.chaos.safety.monitor import StopCondition
+from evenkeel.chaos.safety.preflight import RefusedError
 from evenkeel.kube.clusters.cluster import Cluster
 
 DEFAULT_PROBE_USERS = 100  # on an existing cluster; each sends one request a second
@@ -30,6 +32,15 @@ def require_consent(app: Application, profile: Profile, cluster: Cluster, *, is_
         raise NotApplicableError(
             f"load is not permitted in namespace {app.namespace}; add it to disruption.namespaces in the policy"
         )
+
+
+def require_working_new_pods(run: ExperimentRun, app: Application) -> None:
+    """Raise `LoadTestError` unless the pods that an autoscaler adds may serve users, and may outlast the old ones."""
+    context = run.context.with_guard(run.active_session.guard.check, run.monitor.change)
+    if not context.cluster.disposable:
+        context = context.about(resolve(context.rest, app))
+        if obstacles := evidence.obstacles(context, run.settings, context.app_pods()):
+            raise LoadTestError(str(RefusedError(obstacles)))
 
 
 def flood_users(profile: Profile, *, disposable: bool) -> int:

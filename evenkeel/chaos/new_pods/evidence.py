@@ -225,8 +225,8 @@ def _try(
         obstacle = replacement.obstacle(outcome.cause, configuration.after(changes, outcome.observed))
     elif outcome.other_images:
         obstacle = images.unreleased(replacement, outcome.other_images)
-    elif profile.journeys or settings.app_url or locustfile.configured(settings, profile):
-        obstacle = _changed(replacement, sources, _RESTART)  # those requests can't be sent to one pod
+    elif not context.applications or profile.journeys or settings.app_url or locustfile.configured(settings, profile):
+        obstacle = _changed(replacement, sources, _RESTART)  # the requests that matter can't be sent to one pod
     else:
         obstacle = None if outcome.has_served else _changed(replacement, sources, _PROBE)
     return _Trial(sources, obstacle, has_had_canary=True)

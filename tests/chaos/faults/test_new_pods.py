@@ -18,6 +18,7 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.experiment import runner
 from evenkeel.chaos.faults.pods import revisions, templates
 from evenkeel.chaos.faults.pods.revisions import TAG_ANNOTATION
+from evenkeel.chaos.load import runner as load
 from evenkeel.chaos.new_pods import canary, evidence
 from evenkeel.chaos.new_pods.obstacle import Cause
 from evenkeel.chaos.plugin import EXPERIMENT_REPORT_PROPERTY
@@ -271,6 +272,13 @@ def test_a_users_file_gives_up_no_pod(deploy, running, tmp_path):
     step = own_files.terminate(ns="default", label_selector=f"app={web.app.name}")
     result = runner.run(own_files.write(tmp_path, method=[step]), replace(web.settings, accept_outage=True))
     assert (result.verdict, web.lost, "exited with code 3" in result.reason) == ("fail", 0, True)
+
+
+def test_no_load_test_lets_an_autoscaler_release_another_image(deploy, running, monkeypatch):
+    web = running(deploy("Deployment"))
+    monkeypatch.setattr(rollouts, "DIGEST", "sha256:2")
+    result = load.run("autoscaling", web.settings, "probes")
+    assert (result.verdict, result.metrics, web.causes()) == ("unknown", [], [Cause.OTHER_IMAGE])
 
 
 def test_a_repair_gives_up_no_pod(deploy, running):

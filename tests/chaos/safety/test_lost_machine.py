@@ -188,6 +188,7 @@ def test_an_administrator_does_nothing_for_a_record_that_its_writer_could_not_do
         ("undo-patch", {"path": "/api/v1/namespaces/default/services/kubernetes", "uid": "1", "edit_file": edit}),
         ("undo-patch", {"path": f"{cluster.service}/../../../default/pods/x", "uid": "1", "edit_file": edit}),
         ("delete-surplus-pod", {"namespace": "kube-system", "pod": "etcd"}),
+        ("delete-trial-pod", {"namespace": "kube-system", "pod": "etcd"}),
         ("delete-probe-pods", {"namespace": "kube-system", "run": "x"}),
         ("delete-load-namespace", {"namespace": "evenkeel-load-0a"}),
         ("run-chaos-toolkit-rollbacks", {"pending": str(file), "scaled": [], "nodes": []}),

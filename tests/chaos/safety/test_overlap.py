@@ -96,5 +96,6 @@ def test_a_file_that_may_force_delete_a_stateful_pod_is_refused_despite_consent(
     api.objects[f"{PODS}/web-0"]["metadata"]["ownerReferences"][0]["kind"] = "StatefulSet"
     api.spec["replicas"] = 3
     api.objects[f"{PODS}/web-0"]["spec"] |= volume_spec(CLAIM, mountPath="/data")
+    api.objects["/api/v1/namespaces/reference/persistentvolumeclaims/data"] = {"metadata": {"name": "data"}}
     plan = runner.plan(own_files.write(tmp_path, method=[step]), replace(settings, accept_outage=True))
     assert bool(plan.refusals) == is_refused, plan.refusals

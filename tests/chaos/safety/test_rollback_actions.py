@@ -26,6 +26,7 @@ ACTION_NAMES = {
     "delete-stand-in-metrics-api",
     "delete-surplus-pod",
     "delete-test-service",
+    "delete-trial-pod",
     "delete-webhook",
     "free-etcd-space",
     "power-on-nodes",
