@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Sequence
 
+from evenkeel.kube.node_matching import OS_LABEL
 from evenkeel.kube.objects.cluster import Node
 from evenkeel.kube.objects.pod import Pod
-from evenkeel.kube.own_pods import OS_LABEL
 from evenkeel.kube.rest import WATCH_CACHE_QUERY, Rest, RestError
 
 LIST_TIMEOUT_S = 30.0  # for all pods of a large cluster

@@ -8,6 +8,7 @@ from evenkeel.kube import selectors
 from evenkeel.kube.objects.cluster import Node, Taint
 from evenkeel.kube.objects.pod import NodeSelector, NodeSelectorTerm, PodSpec, Requirement, Toleration
 
+OS_LABEL = "kubernetes.io/os"
 HOSTNAME_LABEL = "kubernetes.io/hostname"
 ZONE_LABEL = "topology.kubernetes.io/zone"
 CORDON_TAINT = Taint(key="node.kubernetes.io/unschedulable", effect="NoSchedule")

@@ -10,6 +10,7 @@ import msgspec
 
 from evenkeel.base.profile.pods import PodSettings
 from evenkeel.kube import admission
+from evenkeel.kube.node_matching import OS_LABEL
 from evenkeel.kube.quantities import quantity
 from evenkeel.kube.rest import Rest, RestError
 from evenkeel.kube.unstructured import mapping, mappings
@@ -17,7 +18,6 @@ from evenkeel.kube.unstructured import mapping, mappings
 Manifest = dict[str, Any]
 
 DEFAULT_USER = 65534
-OS_LABEL = "kubernetes.io/os"
 # Words in a rejection, and the keys that may satisfy its rule.
 _KEYS_BY_WORD = {
     "label": ("labels",),

@@ -8,10 +8,12 @@ from collections.abc import Generator, Mapping
 from enum import Enum
 from numbers import Number
 from traceback import format_exception_only
+from warnings import WarningMessage
 
 import pytest
 
 from evenkeel.base.confidentiality import free_text
+from evenkeel.base.confidentiality.redact import HIDDEN
 from evenkeel.report import failed_tests
 
 _OUTPUT = ("Captured std", "Captured log")
@@ -26,6 +28,7 @@ def register(config: pytest.Config) -> None:
 class _PrivateParameters:
     def __init__(self) -> None:
         self._positions: Counter[str] = Counter()  # by argument, in the test that is being collected
+        self._private: set[str] = set()  # the ids of the tests that have run with such parameters
 
     @pytest.hookimpl(wrapper=True)
     def pytest_generate_tests(self) -> Generator[None, object, object]:
@@ -51,12 +54,15 @@ class _PrivateParameters:
         parameters = item.callspec.params if hasattr(item, "callspec") else {}
         if free_text.is_quoted() or failed_tests.is_built_in(item) or not _may_be_secret(parameters):
             return report
+        self._private.add(item.nodeid)
         report.sections = [
             (title, free_text.keep(text, f"{title} of {item.name}") if title.startswith(_OUTPUT) else text)
             for title, text in report.sections
         ]
         if call.excinfo is None:
             return report
+        if isinstance(call.excinfo.value, pytest.xfail.Exception):
+            report.wasxfail = free_text.keep(str(call.excinfo.value), f"Why {item.name} was expected to fail")
         if report.skipped and isinstance(report.longrepr, tuple):
             file, line, reason = report.longrepr
             report.longrepr = (file, line, free_text.keep(reason, f"Why {item.name} was skipped"))
@@ -67,6 +73,20 @@ class _PrivateParameters:
         else:
             report.longrepr = "".join(format_exception_only(call.excinfo.value)).rstrip()
         return report
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_warning_recorded(self, warning_message: WarningMessage, nodeid: str) -> None:
+        if nodeid in self._private:
+            warning_message.message = free_text.keep(str(warning_message.message), f"A warning of {nodeid}")
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        """The values that name a subtest are parameters too. pytest has already turned them into text."""
+        if isinstance(report, pytest.SubtestReport) and not free_text.is_quoted():
+            values = {name: value if value.isdigit() else HIDDEN for name, value in report.context.kwargs.items()}
+            message = report.context.msg and (HIDDEN if report.nodeid in self._private else report.context.msg)
+            object.__setattr__(report.context, "kwargs", values)  # it is frozen
+            object.__setattr__(report.context, "msg", message)
 
 
 def _may_be_secret(value: object) -> bool:

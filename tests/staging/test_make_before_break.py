@@ -13,7 +13,7 @@ import yaml
 from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.plan import WeaknessKind
 from evenkeel.chaos.clients.helper_pods import AGNHOST_IMAGE
-from tests.staging.applications import manifest, pod_spec
+from tests.staging.applications import manifest, pod_spec, service
 from tests.staging.test_unattended_runs import fragile, prove, refused
 
 NEW_PODS_FAIL = [WeaknessKind.NEW_PODS_FAIL]
@@ -81,6 +81,14 @@ def test_a_harmless_change_is_settled_by_the_responses_of_the_canary(staging):
     before = staging.pod_uids("web")
     done = prove(staging, "pod")
     assert (done.code, len(before - staging.pod_uids("web"))) == (0, 1), done.output
+
+
+def test_the_page_of_a_canary_does_not_settle_a_change_for_the_requests_of_a_caller(staging):
+    staging.deploy(*reading(pool_size("10")), *service("front", calls="web"))
+    staging.apply(pool_size("20"))
+    before = state(staging)
+    done = prove(staging, "pod")
+    assert (done.code, refused(done), state(staging)) == (5, {"web"}, before), done.output
 
 
 def test_a_controller_that_applies_git_costs_no_pod(staging):

@@ -1,7 +1,8 @@
 """Starts one more pod of a workload, and sees whether it does the work of the running ones.
 
 The canary has the workload's labels, so that NetworkPolicies and webhooks treat it like the others. A readiness gate
-that nobody opens keeps it out of every Service, and no ReplicaSet adopts it, because it lacks the label of a revision.
+that nobody opens keeps it out of every Service, and it has no host port. No ReplicaSet adopts it, because its revision
+label has another value.
 
 Source: Kubernetes documentation, "Pod Lifecycle", section "Pod readiness".
 """
@@ -85,7 +86,10 @@ def _surges(workload: application.Workload) -> bool:
 def _manifest(replacement: Replacement) -> Manifest:
     manifest = copy.deepcopy(replacement.manifest)
     labels = manifest["metadata"]["labels"]
-    manifest["metadata"]["labels"] = {key: value for key, value in labels.items() if key not in _REVISION_LABELS}
+    labels |= dict.fromkeys(_REVISION_LABELS & labels.keys(), "canary")
+    for container in (*mappings(manifest, "spec.initContainers"), *manifest["spec"]["containers"]):
+        for port in mappings(container, "ports"):
+            port.pop("hostPort", None)
     manifest["spec"].setdefault("readinessGates", []).append({"conditionType": GATE})
     trial_pod.prefer_other_nodes(manifest["spec"], replacement.old)
     return manifest

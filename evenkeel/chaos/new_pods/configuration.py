@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+import math
+from collections.abc import Iterable, Mapping, Sequence
 from http import HTTPStatus
 from typing import Any, NamedTuple
 
@@ -34,6 +35,12 @@ class Source(NamedTuple):
     edited: float = 0.0  # not by Evenkeel, which restores what it edits
     keys: frozenset[str] = frozenset()
     is_readable: bool = True
+    version: int = 0  # these two change with any write, also of a label
+    written: float = 0.0
+
+    @property
+    def content(self) -> Source:
+        return self._replace(version=0, written=0.0)
 
 
 def read(rest: Rest, pod: Pod) -> list[Source]:
@@ -61,30 +68,46 @@ def _read(rest: Rest, namespace: str, references: Sequence[Reference]) -> Source
         return source._replace(missing="is being deleted" if stored.metadata.get("deletionTimestamp") else "")
     lacking = sorted({reference.key for reference in required if reference.key} - stored.data.keys())
     created = stored.metadata.get("creationTimestamp")
+    writes = [entry for entry in stored.metadata.get("managedFields", ()) if entry.get("time", created) != created]
     edits = [
-        parse_timestamp(entry["time"])
-        for entry in stored.metadata.get("managedFields", ())
-        if entry.get("time", created) != created and entry.get("manager") != field_managers.EVENKEEL
+        entry
+        for entry in writes
+        if entry.get("manager") != field_managers.EVENKEEL
         if any(field in entry.get("fieldsV1", {}) for field in _DATA_FIELDS)
     ]
     return source._replace(
         missing=f"has no key {', '.join(lacking)}" if lacking else "",
         created=parse_timestamp(created) if created else 0.0,
-        edited=max(edits, default=0.0),
+        edited=_latest(edits),
         keys=frozenset(stored.data),
+        version=version_of(stored.metadata),
+        written=_latest(writes),
     )
 
 
-def changes(sources: Iterable[Source], pods: Iterable[Pod]) -> list[str]:
-    """Describe the `sources` that differ from what one of `pods` has read.
+def _latest(writes: Iterable[field_managers.Entry]) -> float:
+    return max((parse_timestamp(entry["time"]) for entry in writes), default=0.0)
 
-    Timestamps have whole seconds. An edit in the second of a start may have followed it.
+
+def version_of(metadata: Mapping[str, Any]) -> int:
+    version = str(metadata.get("resourceVersion", ""))
+    return int(version) if version.isdigit() else 0
+
+
+def changes(sources: Iterable[Source], pods: Iterable[Pod], version: int = 0) -> list[str]:
+    """Describe the `sources` that differ from what one of `pods` has read. `version` is one's `resourceVersion`.
+
+    Timestamps have whole seconds. An edit in the second of a start may have followed it. The removal of a key leaves no
+    timestamp, and shows only in a version that is higher than the pod's, because all objects share one counter.
     """
-    started = min(filter(None, map(_start, pods)), default=None)
+    started = min(filter(None, map(_start, pods)), default=math.inf)
     return [
         f"{source.name} {source.missing or 'was changed'}"
         for source in sources
-        if source.missing or (started is not None and (source.created > started or source.edited >= started))
+        if source.missing
+        or source.created > started
+        or source.edited >= started
+        or (0 < version < source.version and max(source.created, source.written) < started < math.inf)
     ]
 
 

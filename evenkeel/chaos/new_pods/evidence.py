@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import threading
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from contextvars import copy_context
 from http import HTTPStatus
@@ -18,7 +18,6 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from evenkeel.base import progress
-from evenkeel.base.profile import Profile
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.clients.traffic import locustfile
@@ -27,8 +26,8 @@ from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
 from evenkeel.chaos.new_pods import canary, configuration, crashes, images, responses, trial_pod
 from evenkeel.chaos.new_pods.configuration import Source
-from evenkeel.chaos.new_pods.obstacle import Cause, Obstacle
-from evenkeel.chaos.new_pods.replacement import Replacement, rejection
+from evenkeel.chaos.new_pods.obstacle import RESTART_THEM, Cause, Obstacle
+from evenkeel.chaos.new_pods.replacement import Replacement, admission_obstacle
 from evenkeel.chaos.result import parse_timestamp
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.blast_radius import read_pods
@@ -49,6 +48,7 @@ PERMISSIONS = tuple(
 )
 """What the rule needs in the namespace of each pod that is given up."""
 MAX_AT_ONCE = 10
+_PROBE = f"let a canary answer a request under `probes` in the policy, with room for a probe pod, or {RESTART_THEM}"
 STARTED = clock.unix_time()  # an older pod shows nothing about the pods that would start now
 _MAY_BE_CROWDING = (Cause.CRASHES, Cause.NOT_READY, Cause.FAILS_REQUESTS, Cause.UNCHECKED)
 
@@ -58,6 +58,8 @@ class _Trial(NamedTuple):
     obstacle: Obstacle | None
     has_had_canary: bool
 
+
+type _Attempt = Callable[[Replacement, Sequence[Source]], _Trial]
 
 _trials: dict[tuple[str, ...], _Trial] = {}  # by cluster and workload
 _locks: dict[tuple[str, ...], threading.Lock] = defaultdict(threading.Lock)
@@ -76,16 +78,19 @@ def arisen_obstacles(context: ExperimentContext, pods: Iterable[Pod]) -> list[Ob
             replacement = Replacement.read(context.rest, old)
             sources = [source for source in configuration.read(context.rest, replacement.pod) if source.is_readable]
             changed = _missing(replacement, sources) or _changed(replacement, sources, "see that new pods work")
-            found.append(changed or rejection(context.rest, replacement))
+            found.append(changed or admission_obstacle(context.rest, replacement))
     return list(filter(None, found))
 
 
-def obstacles(context: ExperimentContext, settings: Settings, pods: Iterable[Pod]) -> list[Obstacle]:
+def obstacles(
+    context: ExperimentContext, settings: Settings, pods: Iterable[Pod], uncalled: Collection[str] = ()
+) -> list[Obstacle]:
     """Try the workloads of `pods` at the same time, and return what speaks against giving these up.
 
-    Requests are sent only to the context's applications. The run must hold its Lease. Raises what any change raises.
+    Requests are sent only to the context's applications. Those that are `uncalled` get no other request in this run
+    than their default one. The run must hold its Lease. Raises what any change raises.
     """
-    workloads, profile, ended = _by_workload(context, pods), settings.load_profile(), threading.Event()
+    workloads, ended = _by_workload(context, pods), threading.Event()
 
     def checkpoint() -> None:
         if ended.is_set():  # a signal reaches only the caller's thread
@@ -98,9 +103,10 @@ def obstacles(context: ExperimentContext, settings: Settings, pods: Iterable[Pod
         about = replace(context, applications=own[:1], checkpoint=checkpoint)
 
         def attempt(replacement: Replacement, sources: Sequence[Source]) -> _Trial:
-            trial = _try(about, settings, profile, replacement, sources)
+            trial = _try(about, settings, replacement, sources, is_uncalled=workload_name(old[0]) in uncalled)
             # Pods that start together may starve each other, or use up the quota.
-            if not is_alone and _may_be_crowding(trial, old):
+            is_unclear = trial.obstacle is not None and trial.obstacle.cause in _MAY_BE_CROWDING
+            if is_unclear and not (is_alone or replacement.changes(sources)):
                 crowded.append(index)
             return trial
 
@@ -120,11 +126,6 @@ def obstacles(context: ExperimentContext, settings: Settings, pods: Iterable[Pod
     finally:
         ended.set()
     return list(filter(None, found.values()))
-
-
-def _may_be_crowding(trial: _Trial, old: Sequence[Pod]) -> bool:
-    is_unclear = trial.obstacle is not None and trial.obstacle.cause in _MAY_BE_CROWDING
-    return is_unclear and not configuration.changes(trial.sources, old)
 
 
 def _by_workload(context: ExperimentContext, pods: Iterable[Pod]) -> list[list[Pod]]:
@@ -148,37 +149,42 @@ def _key(context: ExperimentContext, old: Sequence[Pod]) -> tuple[str, ...]:
     return *safety_session.cluster_key(context.cluster), workload_name(old[0])
 
 
-def _check(
-    context: ExperimentContext, old: Sequence[Pod], attempt: Callable[[Replacement, Sequence[Source]], _Trial] | None
-) -> Obstacle | None:
+def _check(context: ExperimentContext, old: Sequence[Pod], attempt: _Attempt | None) -> Obstacle | None:
     """Without `attempt`, no pod is started."""
     key = _key(context, old)
     with _locks[key]:
-        trial = _trials.get(key)
-        if trial and context.other_faults:  # what such a fault keeps from a new pod comes back with its rollback
-            return trial.obstacle
-        are_new = all(map(_is_of_this_run, old))
+        if key in _trials and context.other_faults:  # what such a fault keeps from a new pod returns with its rollback
+            return _trials[key].obstacle
         try:
-            replacement = Replacement.read(context.rest, old)
-            sources = configuration.read(context.rest, replacement.pod)
-            if certain := _missing(replacement, sources) or rejection(context.rest, replacement):
-                return certain
-            if not trial or trial.sources != sources:
-                if are_new and not configuration.changes(sources, old):
-                    trial = None
-                elif attempt:
-                    trial = _trials[key] = attempt(replacement, sources)
-                else:
-                    has_canary = not context.other_faults and canary.is_possible(context.rest, replacement)
-                    return None if has_canary else _changed(replacement, sources, _RESTART)
-            if trial and (trial.has_had_canary or trial.obstacle) and not (are_new and trial.obstacle):
-                return trial.obstacle
-            return _await_new(context, replacement) if attempt else None
+            return _examine(context, Replacement.read(context.rest, old), attempt)
         except RestError as error:
             if error.status != HTTPStatus.FORBIDDEN:
                 return Obstacle(key[-1], f"new pods could not be tried: {error}", "try again", Cause.UNCHECKED)
+            if all(map(_is_of_this_run, old)):
+                return None
             remedy = f"grant what `evenkeel cluster role -n {old[0].namespace}` prints"
-            return None if are_new else Obstacle(key[-1], f"new pods can't be tried: {error}", remedy, Cause.UNCHECKED)
+            return Obstacle(key[-1], f"new pods can't be tried: {error}", remedy, Cause.UNCHECKED)
+
+
+def _examine(context: ExperimentContext, replacement: Replacement, attempt: _Attempt | None) -> Obstacle | None:
+    sources = configuration.read(context.rest, replacement.pod)
+    at_admission = _missing(replacement, sources) or admission_obstacle(context.rest, replacement)
+    if at_admission and at_admission.cause is not Cause.CHANGED_CONFIGURATION:  # a canary may settle that
+        return at_admission
+    key = _key(context, replacement.old)
+    trial = _trials.get(key)
+    if trial and [each.content for each in trial.sources] != [each.content for each in sources]:
+        trial = None
+    if all(map(_is_of_this_run, replacement.old)) and not replacement.changes(sources):
+        trial = trial if trial and not trial.obstacle else None  # the running pods are new ones themselves
+    elif trial is None and attempt:
+        trial = _trials[key] = attempt(replacement, sources)
+    elif trial is None:
+        has_canary = not context.other_faults and canary.is_possible(context.rest, replacement)
+        return None if has_canary else at_admission or _changed(replacement, sources, RESTART_THEM)
+    if trial and (trial.obstacle or trial.has_had_canary):
+        return trial.obstacle
+    return at_admission or (_await_new(context, replacement) if attempt else None)
 
 
 def _is_of_this_run(pod: Pod) -> bool:
@@ -191,12 +197,8 @@ def _missing(replacement: Replacement, sources: Sequence[Source]) -> Obstacle | 
     return replacement.obstacle(Cause.MISSING_OBJECT, f"no new pod can start: {missing}") if missing else None
 
 
-_RESTART = "restart its pods yourself, so that they run what new ones would"
-_PROBE = f"give its Service a request under `probes` in the policy, or {_RESTART}"
-
-
 def _changed(replacement: Replacement, sources: Sequence[Source], remedy: str) -> Obstacle | None:
-    if changes := configuration.changes(sources, replacement.old):
+    if changes := replacement.changes(sources):
         observed = configuration.after(changes, "nothing shows that a new pod would do the same work")
         return replacement.obstacle(Cause.CHANGED_CONFIGURATION, observed, remedy)
     if unread := [source.name for source in sources if not source.is_readable]:
@@ -208,27 +210,31 @@ def _changed(replacement: Replacement, sources: Sequence[Source], remedy: str) -
 def _try(
     context: ExperimentContext,
     settings: Settings,
-    profile: Profile,
     replacement: Replacement,
     sources: Sequence[Source],
+    *,
+    is_uncalled: bool,
 ) -> _Trial:
     progress.report(f"trying a new pod of {workload_name(replacement.old[0])}")
-    outcome = None
+    profile, outcome, requests = settings.load_profile(), None, []
     # The fault of another block may keep a canary from working, or be escaped by it.
     if not context.other_faults and canary.is_possible(context.rest, replacement):
-        outcome = canary.run(context, replacement, responses.requests(context, profile))
+        requests = responses.requests(context, profile)
+        outcome = canary.run(context, replacement, requests)
     if outcome is None:
-        obstacle = _changed(replacement, sources, _RESTART) or images.obstacle(context, replacement)
+        obstacle = _changed(replacement, sources, RESTART_THEM) or images.obstacle(context, replacement)
         return _Trial(sources, obstacle, has_had_canary=False)
     if outcome.cause:
-        changes = [*configuration.changes(sources, replacement.old), *outcome.other_images]
+        changes = [*replacement.changes(sources), *outcome.other_images]
         obstacle = replacement.obstacle(outcome.cause, configuration.after(changes, outcome.observed))
     elif outcome.other_images:
         obstacle = images.unreleased(replacement, outcome.other_images)
     elif not context.applications or profile.journeys or settings.app_url or locustfile.configured(settings, profile):
-        obstacle = _changed(replacement, sources, _RESTART)  # the requests that matter can't be sent to one pod
+        obstacle = _changed(replacement, sources, RESTART_THEM)  # the requests that matter can't be sent to one pod
     else:
-        obstacle = None if outcome.has_served else _changed(replacement, sources, _PROBE)
+        # A page that works says nothing about the requests of a caller, or of a test.
+        are_users = any(each.probe.from_profile for each in requests) or (is_uncalled and not profile.probes)
+        obstacle = None if outcome.has_served and are_users else _changed(replacement, sources, _PROBE)
     return _Trial(sources, obstacle, has_had_canary=True)
 
 
@@ -244,7 +250,7 @@ def _await_new(context: ExperimentContext, replacement: Replacement) -> Obstacle
         if (pod := context.pod(first.namespace, first.name)) is None or canary.has_stayed_healthy(pod):
             return None
         if pod.restarts > first.restarts:  # an earlier fault may have restarted it
-            changes = configuration.changes(configuration.read(context.rest, pod), replacement.old)
+            changes = replacement.changes(configuration.read(context.rest, pod))
             observed = configuration.after(changes, f"the new Pod {pod.name} {crashes.crash(context.rest, pod)}")
             return replacement.obstacle(Cause.CRASHES, observed)
     return replacement.obstacle(Cause.NOT_READY, f"the new Pod {first.name} did not stay Ready")

@@ -7,6 +7,7 @@ from enum import StrEnum, auto
 from evenkeel.chaos.safety.preflight import Refusal
 
 MAKE_THEM_WORK = "make new pods work before anything replaces the running ones"
+RESTART_THEM = "restart its pods yourself, so that they run what new ones would"
 
 
 class Cause(StrEnum):

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import copy
-from collections.abc import Sequence
+import math
+from collections.abc import Iterable, Iterator, Sequence
 from http import HTTPStatus
 from typing import Any
 
 import msgspec
 
-from evenkeel.chaos.new_pods.obstacle import MAKE_THEM_WORK, Cause, Obstacle
+from evenkeel.chaos.new_pods import configuration
+from evenkeel.chaos.new_pods.configuration import Source
+from evenkeel.chaos.new_pods.obstacle import MAKE_THEM_WORK, RESTART_THEM, Cause, Obstacle
 from evenkeel.chaos.safety.irreversible import workload_name
 from evenkeel.kube import admission
 from evenkeel.kube.objects.pod import Pod
@@ -28,7 +31,7 @@ class Replacement(msgspec.Struct, frozen=True):
 
     old: Sequence[Pod]
     manifest: Manifest
-    owners: Sequence[Manifest]
+    running: Manifest  # the metadata of that first pod
     controller: Manifest  # empty if it has no template, so that `manifest` is only a copy of the running pod
 
     @classmethod
@@ -50,9 +53,8 @@ class Replacement(msgspec.Struct, frozen=True):
             spec["volumes"] = [*own, *(volume for volume in mappings(spec, "volumes") if volume["name"] not in claims)]
         metadata: Manifest = {key: mapping(template, f"metadata.{key}") for key in ("labels", "annotations")}
         metadata["namespace"] = pod.namespace
-        # Only whoever may update the owner's finalizers may block its deletion.
-        owners = [each | {"blockOwnerDeletion": False} for each in mappings(running, "metadata.ownerReferences")]
-        return cls(old, {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}, owners, controller)
+        manifest = {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": spec}
+        return cls(old, manifest, running["metadata"], controller)
 
     @property
     def namespace(self) -> str:
@@ -62,17 +64,25 @@ class Replacement(msgspec.Struct, frozen=True):
     def pod(self) -> Pod:
         return msgspec.convert(self.manifest, Pod)
 
+    def changes(self, sources: Iterable[Source]) -> list[str]:
+        return configuration.changes(sources, self.old, configuration.version_of(self.running))
+
     def obstacle(self, cause: Cause, observed: str, remedy: str = MAKE_THEM_WORK) -> Obstacle:
         return Obstacle(workload_name(self.old[0]), observed, remedy, cause)
 
 
-def rejection(rest: Rest, replacement: Replacement) -> Obstacle | None:
-    """Create the pod in a server-side dry run, with its owner, as admission rules see it. Raises `RestError`."""
+def admission_obstacle(rest: Rest, replacement: Replacement) -> Obstacle | None:
+    """Create the pod in a server-side dry run, with its owner, as admission rules see it. Raises `RestError`.
+
+    The obstacle is only a doubt if admission would change the pod in a way that it has not changed the running one.
+    """
     old = replacement.old[0]
-    identity = {"generateName": f"{old.name[:40]}x", "ownerReferences": replacement.owners}
+    # Only whoever may update the owner's finalizers may block its deletion.
+    owners = [each | {"blockOwnerDeletion": False} for each in mappings(replacement.running, "ownerReferences")]
+    identity = {"generateName": f"{old.name[:40]}x", "ownerReferences": owners}
     metadata = replacement.manifest["metadata"] | identity
     try:
-        admission.dry_run_once(rest, old.namespace, replacement.manifest | {"metadata": metadata})
+        admitted = admission.dry_run_once(rest, old.namespace, replacement.manifest | {"metadata": metadata})
     except RestError as error:
         if admission.EXCEEDED_QUOTA in str(error):  # the last check of all, which still counts the old pod
             return _overdrawn_quota(rest, replacement, str(error))
@@ -83,7 +93,25 @@ def rejection(rest: Rest, replacement: Replacement) -> Obstacle | None:
             remedy = "see that its operator's pods are admitted"
             return replacement.obstacle(Cause.UNCHECKED, f"a copy of pod {old.name} is not admitted: {error}", remedy)
         return replacement.obstacle(Cause.REJECTED, f"no new pod is admitted: {error}")
+    if added := list(_additions(replacement, msgspec.convert(admitted, Pod))):
+        observed = f"admission would give a new pod {' and '.join(added)}, which the running pods don't have"
+        return replacement.obstacle(Cause.CHANGED_CONFIGURATION, observed, RESTART_THEM)
     return None
+
+
+def _additions(replacement: Replacement, admitted: Pod) -> Iterator[str]:
+    """Describe the containers and the lower memory limits that a LimitRange or a webhook adds."""
+
+    def memory_limits(pod: Pod) -> dict[str, float]:
+        limits = {each.name: (each.resources.limits or {}).get("memory") for _, each in pod.spec.all_containers}
+        return {name: float(quantity(limit)) if limit else math.inf for name, limit in limits.items()}
+
+    declared, running = memory_limits(replacement.pod), memory_limits(replacement.old[0])
+    for name, limit in memory_limits(admitted).items():
+        if name not in running and name not in declared:
+            yield f"the container {name}"
+        elif limit < min(running.get(name, 0), declared.get(name, math.inf)):
+            yield f"a lower memory limit in container {name}"
 
 
 def _overdrawn_quota(rest: Rest, replacement: Replacement, message: str) -> Obstacle | None:

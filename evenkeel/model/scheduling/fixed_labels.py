@@ -7,7 +7,7 @@ from contextlib import suppress
 
 import msgspec
 
-from evenkeel.kube.node_matching import HOSTNAME_LABEL, pinned_labels, single_values
+from evenkeel.kube.node_matching import HOSTNAME_LABEL, OS_LABEL, pinned_labels, single_values
 from evenkeel.kube.objects.cluster import ZONE_LABELS
 from evenkeel.kube.objects.pod import NodeSelector, NodeSelectorTerm, Requirement
 from evenkeel.kube.objects.storage import PersistentVolume, PersistentVolumeClaim
@@ -27,6 +27,9 @@ class FixedLabel(msgspec.Struct, frozen=True):
     fixed_by: str
 
 
+_OWN_OS = FixedLabel("that of its image", "its image")
+
+
 @cached_per_snapshot
 def fixed_labels(workload: Workload) -> Mapping[str, FixedLabel]:
     """Return the labels that the pods' node name, node selector, required node affinity or volumes fix, by key."""
@@ -41,7 +44,7 @@ def fixed_labels(workload: Workload) -> Mapping[str, FixedLabel]:
 
 def fixed_label(workload: Workload, key: str) -> FixedLabel | None:
     """Return what fixes the label, or None. One node has one value of every label, and one zone is in one region."""
-    fixed = fixed_labels(workload)
+    fixed = {OS_LABEL: _OWN_OS, **fixed_labels(workload)}
     deciding = (key, HOSTNAME_LABEL, *(ZONE_LABELS if key in (*ZONE_LABELS, *_REGION_LABELS) else ()))
     return next((fixed[label] for label in deciding if label in fixed), None)
 

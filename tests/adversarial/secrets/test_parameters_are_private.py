@@ -43,9 +43,9 @@ COMMANDS = {
 }
 
 
-def start(command: str, folder: Path, password: str) -> bytes:
+def start(command: str, folder: Path, password: str, tests: str = TESTS) -> bytes:
     (folder / "own").mkdir(exist_ok=True)
-    (folder / "own/test_own.py").write_text(TESTS)
+    (folder / "own/test_own.py").write_text(tests)
     (folder / "shop.yaml").write_text(MANIFEST)
     variables = os.environ | {"PASSWORD": password, "EVENKEEL_STATE": str(folder / "state")}
     argv = [sys.executable, "-m", *command.split()]
@@ -63,6 +63,24 @@ def test_parameters_stay_private_and_names_outlast_a_new_password(command: str, 
             *("test_db[url0]", "test_db[url1]", "test_fails[ann]", "test_setup[account0]", "test_skips[word0-3]")
         ], printed.decode()
         assert leaks(dict(contents(tmp_path / "state")), password), "the private file has the tracebacks"
+
+
+REMARKS = """
+import os, warnings, pytest
+
+@pytest.mark.parametrize("word", [os.environ["PASSWORD"]])
+def test_remarks(word, subtests):
+    warnings.warn(f"insecure {word}")
+    with subtests.test(word, url=word):
+        raise RuntimeError
+    pytest.xfail(f"can't reach {word}")
+"""
+
+
+def test_a_warning_an_expected_failure_and_a_subtest_do_not_repeat_a_parameter(tmp_path: Path) -> None:
+    printed = start(COMMANDS["pytest"], tmp_path, "hunter2", REMARKS)
+    assert all(word in printed for word in (b"UserWarning", b"XFAIL", b"SUBFAILED")), printed.decode()
+    assert leaks({**dict(contents(tmp_path / "out")), "printed": printed}, "hunter2") == [], printed.decode()
 
 
 def test_a_run_of_pytest_that_does_not_use_evenkeel_keeps_its_names(tmp_path: Path) -> None:

@@ -162,6 +162,54 @@ def test_a_change_after_the_trial_is_tried_again(deploy, running, request):
     assert (stopped(web, request, "pod-kill")["verdict"], web.lost, len(web.canaries)) == ("fail", 0, 2)
 
 
+def test_a_change_between_the_preparation_and_the_start_is_tried(deploy, running, request):
+    web = running(deploy("Deployment"))
+
+    def kill():
+        with Chaos(web.settings, request).fault("pod-kill", start=False) as fault:
+            web.configured().crashing()
+            fault.start()
+
+    with pytest.raises(pytest.fail.Exception, match="has crashed"):
+        kill()
+    assert web.lost == 0
+
+
+def test_a_canary_has_a_revision_of_its_own_and_no_host_port(server, deploy, running):
+    settings = deploy("Deployment")
+    name = settings.applications[0].name
+    containers = [{"name": "app", "ports": [{"containerPort": 80, "hostPort": 8080}]}]
+    server.kubectl(
+        "patch", "deployment", name, "-p", json.dumps({"spec": {"template": {"spec": {"containers": containers}}}})
+    )
+    server.kubectl("rollout", "status", f"deployment/{name}")
+    web = running(settings)
+    assert evidence.obstacles(web.context, web.settings, web.context.app_pods()) == []
+    [pod] = web.canaries
+    assert (pod.labels["pod-template-hash"], pod.spec.containers[0].ports[0].host_port) == ("canary", 0)
+
+
+def test_the_removal_of_a_key_is_a_change(server, deploy, running):
+    db = running(deploy("StatefulSet", config={"mode": "old", "size": "1"}))
+    server.kubectl("patch", "configmap", db.app.name, "--patch", json.dumps({"data": {"size": None}}))
+    assert db.causes() == [Cause.CHANGED_CONFIGURATION]
+
+
+def known_causes(settings):
+    cluster = settings.open_cluster()
+    context = ExperimentContext(cluster, cluster.rest(), settings.applications)
+    return [obstacle.cause for obstacle in evidence.known_obstacles(context, context.app_pods())]
+
+
+@pytest.mark.parametrize(
+    "containers", [[{"name": "web", "resources": {"limits": {"memory": "48Mi"}}}], [{"name": "web"}, {"name": "proxy"}]]
+)
+def test_a_memory_limit_or_a_sidecar_that_admission_now_adds_is_a_doubt(api, settings, containers):
+    """The real API server of these tests applies no LimitRanges."""
+    api.admit = lambda method, path, body: body["spec"].update(containers=containers) or ""
+    assert known_causes(settings) == [Cause.CHANGED_CONFIGURATION]
+
+
 def test_being_ready_does_not_settle_a_changed_configuration(deploy, running, request):
     web = running(deploy("Deployment")).configured()
     assert (stopped(web, request, "pod-kill")["verdict"], web.lost) == ("unknown", 0)
@@ -241,9 +289,7 @@ def test_a_full_quota_has_room_for_a_replacement_and_an_overdrawn_one_has_not(ap
     api.admit = lambda *_: f"exceeded quota: team, requested: cpu=1,pods=1, used: cpu=4,pods=4, limited: pods={hard}"
     status = {"hard": {"pods": hard, "services": "0"}, "used": {"pods": "4", "services": "1"}}
     api.objects[resource_path("resourcequotas", "reference", "team")] = {"metadata": {"name": "team"}, "status": status}
-    cluster = settings.open_cluster()
-    context = ExperimentContext(cluster, cluster.rest(), settings.applications)
-    assert [obstacle.cause for obstacle in evidence.known_obstacles(context, context.app_pods())] == expected
+    assert known_causes(settings) == expected
 
 
 def test_a_deleted_config_map_is_a_defect(server, deploy, running):

@@ -105,6 +105,7 @@ def deploy(
             server.apply(
                 json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": config})
             )
+            time.sleep(1.1)  # timestamps have whole seconds
         source = {"configMapRef": {"name": name, "optional": not config}}
         container = {"name": "app", "image": "app", "envFrom": [source]}
         pod = {"containers": [container | {"livenessProbe": liveness}], "tolerations": [{"operator": "Exists"}]}

@@ -18,9 +18,8 @@ from evenkeel.chaos.safety.preflight import allow, require_permissions
 from evenkeel.chaos.safety.run_namespace import NAMESPACE
 from evenkeel.kube import hosting
 from evenkeel.kube.clusters.nodes.images import NodeWithImages
-from evenkeel.kube.node_matching import accepts, pinned_labels
+from evenkeel.kube.node_matching import OS_LABEL, accepts, pinned_labels
 from evenkeel.kube.objects.pod import Pod, PodSpec, Toleration
-from evenkeel.kube.own_pods import OS_LABEL
 from evenkeel.kube.rest import Rest, resource_path
 from evenkeel.kube.unstructured import mapping, mappings, text
 

@@ -135,7 +135,7 @@ def _require_own_rollback(run: ExperimentRun, rollback: Rollback) -> None:
 def recheck(run: ExperimentRun) -> None:
     """Raise `RefusedError` if the chosen victim must not be hit any more."""
     if run.fault.requirements.setup is None:  # otherwise the victim is the fault's own object
-        _accept(run, run.victim, is_recheck=True)
+        new_pods.require_evidence(run, _accept(run, run.victim, is_recheck=True).ended)
 
 
 def _accept(run: ExperimentRun, victim: Victim, *, is_recheck: bool = False) -> consent.BlastRadius:

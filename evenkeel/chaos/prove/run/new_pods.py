@@ -27,7 +27,9 @@ def disturbed(application: Application, faults: Iterable[PlannedFault]) -> set[s
     return {name for fault in faults for victim in fault.victims for name in application.origins(fault, victim)}
 
 
-def obstacles(context: ExperimentContext, settings: Settings, apps: Workloads) -> list[Obstacle]:
+def obstacles(
+    context: ExperimentContext, settings: Settings, application: Application, apps: Workloads
+) -> list[Obstacle]:
     """Try the workloads. Raises what any change of the cluster raises."""
     context = replace(context, applications=[app for own in apps.values() for app in own])
     if not (pods := _pods(context)):
@@ -35,7 +37,9 @@ def obstacles(context: ExperimentContext, settings: Settings, apps: Workloads) -
     session = safety_session.for_cluster(context.cluster)
     if not safety_session.holds_lease(context.cluster):
         session.acquire_lease(context.rest)
-    return evidence.obstacles(context, settings, pods)
+    called = {call.dependency for call in application.calls}
+    uncalled = [str(app) for name, own in apps.items() if name not in called for app in own]
+    return evidence.obstacles(context, settings, pods, uncalled)
 
 
 def known_defects(context: ExperimentContext, apps: Workloads) -> list[Obstacle]:

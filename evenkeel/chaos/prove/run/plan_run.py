@@ -294,7 +294,8 @@ class PlanRun:
 
     def _try_new_pods(self, names: Collection[str]) -> bool:
         """Return whether the plan has lost tests, because the pods of some of these services must not be replaced."""
-        return self._leave_out(new_pods.obstacles(self._traffic.context, self.settings, self._apps(names)))
+        found = new_pods.obstacles(self._traffic.context, self.settings, self.application, self._apps(names))
+        return self._leave_out(found)
 
     def _leave_out(self, obstacles: Sequence[Obstacle]) -> bool:
         with self._lock:

@@ -95,6 +95,15 @@ cases:
       Node m: null
     finds: Deployment shop/web podAntiAffinity.required[0] only 2
 
+  fails-spread-over-operating-systems:
+    change:
+      Deployment shop/web spec.template.spec.affinity: null
+      Deployment shop/web spec.template.spec.topologySpreadConstraints:
+      - topologyKey: kubernetes.io/os
+        whenUnsatisfiable: ScheduleAnyway
+        labelSelector: {matchLabels: {app: web}}
+    finds: Deployment shop/web topologySpreadConstraints[0] spreads nothing
+
   fails-bound-to-one-node:
     change:
       Deployment shop/web spec.template.spec:
