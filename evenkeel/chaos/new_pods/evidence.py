@@ -88,9 +88,11 @@ def obstacles(
     """Try the workloads of `pods` at the same time, and return what speaks against giving these up.
 
     Requests are sent only to the context's applications. Those that are `uncalled` get no other request in this run
-    than their default one. The run must hold its Lease. Raises what any change raises.
+    than their default one. Raises what any change of the cluster raises.
     """
     workloads, ended = _by_workload(context, pods), threading.Event()
+    if workloads and not safety_session.holds_lease(context.cluster):
+        safety_session.for_cluster(context.cluster).acquire_lease(context.rest)
 
     def checkpoint() -> None:
         if ended.is_set():  # a signal reaches only the caller's thread

@@ -88,7 +88,7 @@ class _Rollout(_Arguments):
     deployment: Name
     tag: _Label
     probes: dict[str, Any]
-    min_ready_s: int | None = None
+    min_ready_s: int | None = None  # see `journal_versions.without_hold`
 
 
 class _Rollouts(_InNamespace):

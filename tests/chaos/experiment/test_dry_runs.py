@@ -33,10 +33,14 @@ def test_dry_run_changes_nothing_and_gives_a_plan_or_a_refusal(
         assert plan.rollback_description, "the plan must describe the rollback"
 
 
-def test_dry_run_sends_only_reads_access_reviews_and_a_server_side_dry_run(api: FakeApi, settings: Settings) -> None:
+def test_dry_run_sends_only_reads_access_reviews_and_server_side_dry_runs(api: FakeApi, settings: Settings) -> None:
     runner.plan("pod-kill", settings)
-    assert {method for method, path in api.requests if "selfsubjectaccessreviews" not in path} == {"GET", "DELETE"}
-    assert api.changed == []  # which has every DELETE without dryRun
+    assert {method for method, path in api.requests if "selfsubjectaccessreviews" not in path} == {
+        "GET",
+        "DELETE",
+        "POST",
+    }
+    assert api.changed == []  # which has every DELETE and POST without dryRun
 
 
 def test_dry_run_names_a_missing_capability(settings: Settings, tmp_path: Path) -> None:

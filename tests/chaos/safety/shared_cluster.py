@@ -38,9 +38,11 @@ from evenkeel.chaos.experiment.steps import preparation
 from evenkeel.chaos.experiment.conclusion import collection
 from evenkeel.chaos.faults.fault import experiment_of
 from evenkeel.chaos.faults.changes.patch import NamedObject, Patch
+from evenkeel.chaos.new_pods import evidence
 from evenkeel.chaos.safety import lease
 from evenkeel.kube.rest import Rest
 
+evidence.STARTED = 0  # so that the pods count as new ones: no kubelet would run a canary
 lease.RENEW_INTERVAL_S, lease.DURATION_S = 0.3, 1
 change, settings = sys.argv[1], Settings(**json.loads(sys.argv[2]))
 if change == "endpoint":
@@ -89,12 +91,6 @@ class Cluster:
         selector = {"matchLabels": {"app": "web"}}
         shop.create("apps/v1/deployments", spec={"replicas": 2, "selector": selector, "template": template})
         shop.roll_out()
-        # With one pod on each node, a drain need not first see a new pod stay healthy, which takes a kubelet.
-        moved = shop.read(path := shop.pods()[0])
-        self.rest.delete(path, body={"gracePeriodSeconds": 0})
-        metadata = {key: moved["metadata"][key] for key in ("name", "labels", "ownerReferences")}
-        shop.create("pods", metadata=metadata, spec=moved["spec"] | {"nodeName": "b"})
-        self.rest.merge(f"{path}/status", {"status": moved["status"]})
         self.editor = self.account("editor", "system:aggregate-to-edit", "system:aggregate-to-view")
         self.processes: list[subprocess.Popen[bytes]] = []
         self._before = self._state()

@@ -85,5 +85,12 @@ def test_a_pod_that_fits_only_on_a_cordoned_node_is_not_killed(api, is_killed, s
     ("spec", "accepted", "expected"), [(TIED, False, False), (TIED, True, True), ({}, False, True)]
 )
 def test_without_a_trial_pod_a_tied_pod_is_killed_only_with_consent(api, is_killed, spec, accepted, expected):
-    api.admit = lambda method, path, body: "no pods" if (method, path) == ("POST", PODS) else ""
+    def admit(method, path, body):
+        return (
+            "no pods without an owner"
+            if (method, path) == ("POST", PODS) and not body["metadata"].get("ownerReferences")
+            else ""
+        )
+
+    api.admit = admit
     assert is_killed(spec, accept_outage=accepted) == expected

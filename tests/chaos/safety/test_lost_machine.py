@@ -238,4 +238,7 @@ def test_the_checked_arguments_are_those_of_the_actions() -> None:
     for action, arguments in {**portable.ARGUMENTS, "restore-deployment": portable._Rollout}.items():
         parameters = inspect.signature(resolve(action)).parameters.keys() - {"cluster", "namespace"}
         withheld = {"manager"} if action == "uncordon-node" else set()  # or a record could end anybody's cordon
-        assert {field.name for field in fields(arguments)} - {"namespace"} == parameters - withheld, action
+        # `journal_versions.without_hold` takes `min_ready_s` from the records that have it.
+        assert {field.name for field in fields(arguments)} - {"namespace", "min_ready_s"} == parameters - withheld, (
+            action
+        )

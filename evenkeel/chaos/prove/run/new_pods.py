@@ -16,7 +16,6 @@ from evenkeel.chaos.new_pods.obstacle import Obstacle
 from evenkeel.chaos.prove.judge.findings import Findings
 from evenkeel.chaos.prove.judge.trial import Occurrence
 from evenkeel.chaos.prove.plan.model import Application, PlannedFault
-from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.blast_radius import read_pods
 from evenkeel.kube.objects.pod import Pod
 
@@ -32,14 +31,9 @@ def obstacles(
 ) -> list[Obstacle]:
     """Try the workloads. Raises what any change of the cluster raises."""
     context = replace(context, applications=[app for own in apps.values() for app in own])
-    if not (pods := _pods(context)):
-        return []
-    session = safety_session.for_cluster(context.cluster)
-    if not safety_session.holds_lease(context.cluster):
-        session.acquire_lease(context.rest)
     called = {call.dependency for call in application.calls}
     uncalled = [str(app) for name, own in apps.items() if name not in called for app in own]
-    return evidence.obstacles(context, settings, pods, uncalled)
+    return evidence.obstacles(context, settings, _pods(context), uncalled)
 
 
 def known_defects(context: ExperimentContext, apps: Workloads) -> list[Obstacle]:
