@@ -4,7 +4,8 @@ The file consists of JSON lines, which are appended and fsynced. The first has t
 line for each process that uses the journal, a line before each change, and a line after each rollback. A line that a
 crash has truncated is ignored. That is safe, because `record` had not returned, so the change had not begun.
 
-If the journal is deleted while a process that has read it still runs, that process rewrites it from memory.
+If the journal is deleted while a process that has read it still runs, that process rewrites it from memory. So it does
+with the lines that are missing after another process has done that, or has died in the middle of it.
 
 An entry that the watchdog rolled back while the runner was only paused stays pending, because the runner may resume and
 finish the change. It is rolled back again once the runner has resumed or died.
@@ -152,20 +153,27 @@ class Journal:
         ]
 
     def _read(self) -> bytes:
+        content = self._stored()
+        if not content.startswith(self._cached):
+            kept = set(content.splitlines())
+            if lost := [line for line in self._cached.splitlines() if line and line not in kept]:
+                logger.warning("undo journal %s was deleted; writing it again", self.path)
+                self._write(restored := b"\n".join([b"", *lost, b""]))
+                content += restored
+        self._cached = content
+        return content
+
+    def _stored(self) -> bytes:
         try:
             file = os.open(self.path, os.O_RDONLY | os.O_NOFOLLOW | os.O_CLOEXEC)
         except FileNotFoundError:
-            if self._cached:
-                logger.warning("undo journal %s was deleted; writing it again", self.path)
-                self._write(self._cached)
-            return self._cached
+            return b""
         except OSError:
             refuse_foreign(self.path, self.path.lstat())  # raises a clearer error for a symbolic link
             raise
         with os.fdopen(file, "rb") as opened:
             refuse_foreign(self.path, os.fstat(file))
-            self._cached = opened.read()
-        return self._cached
+            return opened.read()
 
     def _append(self, line: Line) -> None:
         data = b"\n" + msgspec.json.encode(line) + b"\n"  # a crash may have left half a line: ours stands alone

@@ -15,6 +15,7 @@ from evenkeel.base import progress
 from evenkeel.base.result.loads import Load
 from evenkeel.base.timing.waiting import wait_until
 from evenkeel.chaos.context.settings import Settings
+from evenkeel.chaos.experiment.runner import clean_up
 from evenkeel.chaos.load import autoscaler_states, own_service, runner, surge
 from evenkeel.chaos.load.evaluation import result_text
 from evenkeel.kube.rest import Rest
@@ -48,7 +49,8 @@ def night(
         (file := tmp_path / "policy.yaml").write_text(json.dumps(policy))
         return runner.run("autoscaling", replace(settings, policy=str(file), **options), variant, None, False)
 
-    return run
+    yield run
+    clean_up(replace(settings, namespace="reference"))
 
 
 @pytest.mark.parametrize(

@@ -40,6 +40,17 @@ def test_a_change_is_pending_until_it_is_undone(journal: Journal, tmp_path: Path
     assert journal.undone_by(number) == "runner"
 
 
+@pytest.mark.parametrize("kept", [0.0, 0.3, 0.6, 0.9])
+def test_no_entry_is_lost_if_another_process_restores_only_a_part_of_a_deleted_journal(
+    journal: Journal, kept: float
+) -> None:
+    numbers = [journal.record("F-00", rollback(remove, name, args={"path": name})) for name in "abc"]
+    whole = journal.path.read_bytes()
+    journal.path.write_bytes(whole[: round(kept * len(whole))])
+    assert [entry.id for entry in journal.pending()] == numbers[::-1]
+    assert [entry.id for entry in Journal(journal.path).pending()] == numbers[::-1]
+
+
 def test_an_entry_is_on_disk_when_record_returns(
     journal: Journal, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
