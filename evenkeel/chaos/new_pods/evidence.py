@@ -183,7 +183,7 @@ def _examine(context: ExperimentContext, replacement: Replacement, attempt: _Att
         trial = _trials[key] = attempt(replacement, sources)
     elif trial is None:
         has_canary = not context.other_faults and canary.is_possible(context.rest, replacement)
-        return None if has_canary else at_admission or _changed(replacement, sources, RESTART_THEM)
+        return None if has_canary else at_admission or _doubt_without_canary(replacement, sources)
     if trial and (trial.obstacle or trial.has_had_canary):
         return trial.obstacle
     return at_admission or (_await_new(context, replacement) if attempt else None)
@@ -209,6 +209,14 @@ def _changed(replacement: Replacement, sources: Sequence[Source], remedy: str) -
     return None
 
 
+def _doubt_without_canary(replacement: Replacement, sources: Sequence[Source]) -> Obstacle | None:
+    if lost := " and ".join(source.name for source in sources if source.may_be_lost):
+        observed = f"the optional {lost} may have been deleted since the running pods started"
+        remedy = f"create it, even empty, or remove the reference, and {RESTART_THEM}"
+        return replacement.obstacle(Cause.CHANGED_CONFIGURATION, observed, remedy)
+    return _changed(replacement, sources, RESTART_THEM)
+
+
 def _try(
     context: ExperimentContext,
     settings: Settings,
@@ -224,7 +232,7 @@ def _try(
         requests = responses.requests(context, profile)
         outcome = canary.run(context, replacement, requests)
     if outcome is None:
-        obstacle = _changed(replacement, sources, RESTART_THEM) or images.obstacle(context, replacement)
+        obstacle = _doubt_without_canary(replacement, sources) or images.obstacle(context, replacement)
         return _Trial(sources, obstacle, has_had_canary=False)
     if outcome.cause:
         changes = [*replacement.changes(sources), *outcome.other_images]

@@ -71,7 +71,7 @@ class Running:
         return [pod for pod in self.trial_pods.values() if pod.spec.readiness_gates]
 
     def configured(self):
-        self.server.kubectl("create", "configmap", self.app.name, "--from-literal=mode=new")
+        self.server.kubectl("patch", "configmap", self.app.name, "--patch", json.dumps({"data": {"mode": "new"}}))
         return self
 
     def crashing(self, after_s=1.0):
@@ -296,6 +296,16 @@ def test_a_deleted_config_map_is_a_defect(server, deploy, running):
     db = running(deploy("StatefulSet", config={"mode": "old"}))
     server.kubectl("delete", "configmap", db.app.name)
     assert db.causes() == [Cause.MISSING_OBJECT]
+
+
+@pytest.mark.parametrize("is_recreated", [False, True])
+def test_a_deleted_optional_config_map_is_a_doubt_without_a_canary(server, deploy, running, request, is_recreated):
+    db = running(deploy("StatefulSet"))
+    server.kubectl("delete", "configmap", db.app.name)
+    if is_recreated:
+        server.kubectl("create", "configmap", db.app.name)
+    assert db.causes() == [Cause.CHANGED_CONFIGURATION]
+    assert (stopped(db, request, "pod-kill")["verdict"], db.lost) == ("unknown", 0)
 
 
 def test_a_kill_fails_when_the_replacement_crashes_although_nothing_showed_it(deploy, running, request):

@@ -101,10 +101,8 @@ def deploy(
     ) -> Settings:
         name = f"app-{secrets.token_hex(4)}"
         app = f"{kind}/default/{name}"
+        server.apply(json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": config}))
         if config:
-            server.apply(
-                json.dumps({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}, "data": config})
-            )
             time.sleep(1.1)  # timestamps have whole seconds
         source = {"configMapRef": {"name": name, "optional": not config}}
         container = {"name": "app", "image": "app", "envFrom": [source]}
@@ -219,7 +217,6 @@ def test_only_the_pod_that_started_with_a_patch_is_replaced(
     settings = deploy("StatefulSet", updateStrategy={"type": "OnDelete"})
     settings = replace(settings, kubeconfig=str(server.kubeconfig), accept_outage=True)
     name, context = settings.applications[0].name, administrator(server, settings.applications[0].argument)
-    server.kubectl("create", "configmap", name)
     annotated = {"metadata": {"annotations": {"mode": "test"}}}
     patch = {"data": {"mode": "test"}} if patched == "configmap" else {"spec": {"template": annotated}}
     try:
