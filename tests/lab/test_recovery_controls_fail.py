@@ -42,6 +42,13 @@ def evaluate_recovery(control: str, run_settings: Settings) -> ControlOutcome:
     return recovery_controls.evaluate_recovery(control, run_settings)[0]
 
 
+@pytest.fixture(scope="module", autouse=True)
+def released_lease(lab: Lab) -> Iterator[None]:
+    """These experiments run in pytest's process, whose Lease would keep a later test's run waiting."""
+    yield
+    runner.clean_up(runner.settings_for(lab, allow_disruption=True))
+
+
 @pytest.fixture(scope="module")
 def single(lab: Lab) -> Iterator[DeployedApp]:
     """One replica."""
