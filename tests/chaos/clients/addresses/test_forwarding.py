@@ -118,7 +118,7 @@ def test_a_server_may_speak_first() -> None:
 def test_grpc_works_with_its_own_library() -> None:
     server = grpc.server(ThreadPoolExecutor(1))
     health_pb2_grpc.add_HealthServicer_to_server(health.HealthServicer(), server)
-    host, port = address_of(("localhost", server.add_insecure_port("localhost:0")))
+    host, port = address_of(("localhost", server.add_insecure_port("127.0.0.1:0")))
     server.start()
     try:
         with grpc.insecure_channel(f"{host}:{port}") as channel:
