@@ -162,7 +162,7 @@ def _upload_runs(code: int) -> int:
 
     if not (runs.saved_directories or sys.argv[1:2] == ["run"] or "--fleet" in sys.argv):
         return code
-    from evenkeel.cli import upload
+    from evenkeel import upload
 
     return upload.upload_at_exit(store_url, code)
 

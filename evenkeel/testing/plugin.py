@@ -6,6 +6,7 @@ functions.
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Generator, Iterator
 from contextlib import ExitStack, suppress
@@ -117,10 +118,20 @@ def pytest_configure(config: pytest.Config) -> None:
         private_parameters.register(config)
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_sessionfinish(session: pytest.Session) -> None:
-    """Let the fixtures be torn down after Ctrl-C, although that may have ended the shell too."""
-    session.config.stash[_CANCELLATION_KEY].close()
+@pytest.hookimpl(wrapper=True, tryfirst=True)
+def pytest_sessionfinish(session: pytest.Session) -> Generator[None, object, object]:
+    """Upload the run once it is saved, unless the command line has started pytest, and does that at its own end."""
+    config = session.config
+    config.stash[_CANCELLATION_KEY].close()  # fixtures are torn down after Ctrl-C, which may have ended the shell too
+    result = yield
+    if config.getoption("evenkeel", False) or _is_asked_for(config, "run_dir"):
+        from evenkeel.report import runs
+
+        if runs.saved_directories and (store_url := os.environ.get(runs.STORE_ENV_VAR)):
+            from evenkeel import upload
+
+            session.exitstatus = upload.upload_at_exit(store_url, int(session.exitstatus))
+    return result
 
 
 def _is_asked_for(config: pytest.Config, option: str) -> bool:

@@ -170,7 +170,7 @@ def test_no_report_or_evidence_of_an_audit_holds_a_private_value(tmp_path: Path)
 def test_what_is_made_from_an_old_run_holds_none_of_its_private_values(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    from evenkeel.cli import upload
+    from evenkeel import upload
     from evenkeel.report import formats
 
     run = msgspec.structs.replace(

@@ -12,9 +12,9 @@ from pathlib import Path
 
 import pytest
 
+from evenkeel import upload
 from evenkeel.base.confidentiality import free_text
 from evenkeel.base.result.model import State
-from evenkeel.cli import upload
 from evenkeel.report import runs
 from evenkeel.report.history.stores import StoreError
 from tests.cli.scheduled.bucket import Bucket, serving
@@ -119,14 +119,22 @@ def test_private_text_is_not_uploaded_even_from_within_a_run(
     assert {path.partition("?")[0] for path in bucket.objects} == {f"/reports/nights/{name}/run.json"}
 
 
-@pytest.mark.parametrize("start", ["evenkeel audit", "pytest --evenkeel -q --manifests"])
+@pytest.mark.parametrize(
+    "start",
+    [
+        "evenkeel audit shop.yaml --controls=APP-01",
+        "pytest --evenkeel -q --manifests shop.yaml --controls=APP-01",
+        "pytest -p evenkeel.testing -q test_shop.py",
+    ],
+)
 def test_each_run_in_a_directory_of_the_user_is_uploaded_under_its_id_without_their_files(
     start: str, bucket: Bucket, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("EVENKEEL_RUNS", str(tmp_path / "runs"))
     monkeypatch.setenv("EVENKEEL_STORE", STORE_URL)
     (tmp_path / "shop.yaml").write_text(MANIFEST)
-    argv = [sys.executable, "-m", *start.split(), "shop.yaml", "--controls=APP-01", "--run-dir=."]
+    (tmp_path / "test_shop.py").write_text("def test_sum(): assert 1 + 1 == 2")
+    argv = [sys.executable, "-m", *start.split(), "--run-dir=."]
     for _ in range(2):
         subprocess.run(argv, cwd=tmp_path, capture_output=True, check=False)
         folder = f"/reports/nights/{runs.read_run(tmp_path / runs.RUN_FILE).id}"

@@ -20,9 +20,9 @@ from botocore.auth import S3SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
+from evenkeel import upload
 from evenkeel.base.ports import free_port
 from evenkeel.base.result.model import Verdict, encode
-from evenkeel.cli import upload
 from evenkeel.report import runs
 from evenkeel.report.history import index, stores
 from evenkeel.report.history.stores import StoreError
