@@ -13,6 +13,7 @@ import yaml
 from evenkeel.base.result.model import Verdict
 from evenkeel.base.result.plan import WeaknessKind
 from evenkeel.chaos.clients.helper_pods import AGNHOST_IMAGE
+from tests.lab.waiting import wait
 from tests.staging.applications import manifest, pod_spec, service
 from tests.staging.test_unattended_runs import fragile, prove, refused
 
@@ -123,6 +124,24 @@ def test_a_changed_secret_refuses_the_faults_on_a_stateful_set(staging):
     done = prove(staging, "rollout,pod", "--accept-outage")
     assert (done.code, refused(done), state(staging, "statefulset/web")) == (5, {"web"}, before), done.output
     assert "Secret db" in done.output
+
+
+@pytest.mark.parametrize("fate", ["never there", "just deleted", "deleted and unmounted"])
+def test_a_mounted_optional_object_is_a_doubt_only_if_the_pods_have_had_it(staging, fate):
+    web = fragile(kind="StatefulSet")
+    pod_spec(web)["volumes"].append({"name": "settings", "configMap": {"name": "settings", "optional": True}})
+    pod_spec(web)["containers"][0]["volumeMounts"].append({"name": "settings", "mountPath": "/settings"})
+    was_there = fate != "never there"
+    staging.deploy(*([pool_size("10")] if was_there else []), *web)
+    staging.kubectl("delete", "configmap", "settings", "--ignore-not-found")
+    if fate == "deleted and unmounted":
+        time.sleep(2)
+        staging.kubectl("annotate", "pods", "--all", "example.com/sync=now")  # the kubelet then updates the volumes
+        wait("the file is gone", lambda: not staging.kubectl("exec", "web-0", "--", "ls", "/settings").strip(), 120)
+    before = staging.pod_uids("web")
+    done = prove(staging, "pod")
+    expected = (5, {"web"}, 0) if was_there else (0, set(), 1)
+    assert (done.code, refused(done), len(before - staging.pod_uids("web"))) == expected, done.output
 
 
 def test_the_only_pod_stays_in_a_namespace_that_admits_no_new_one(staging):

@@ -195,10 +195,9 @@ def may_need_its_node(pod: Pod) -> bool:
         return False
     spec = pod.spec
     has_selector = bool((spec.node_selector or {}).keys() - {"kubernetes.io/os"})
-    has_claim = any(volume.persistent_volume_claim for volume in spec.volumes or ())  # its volume may be local
     affinities = spec.affinity.node_affinity, spec.affinity.pod_affinity, spec.affinity.pod_anti_affinity
     must_spread = any(rule.when_unsatisfiable == "DoNotSchedule" for rule in spec.topology_spread_constraints or ())
-    return has_claim or must_spread or has_selector or any(rule and rule.required for rule in affinities)
+    return spec.has_claim or must_spread or has_selector or any(rule and rule.required for rule in affinities)
 
 
 def targeted(context: ExperimentContext) -> list[ExperimentContext]:

@@ -58,8 +58,7 @@ def is_possible(rest: Rest, replacement: Replacement) -> bool:
     if controller.get("kind") != "ReplicaSet" or _REVISION_LABELS.isdisjoint(selector):
         return False
     # A claim may be attached to only one node, even if it is only read.
-    has_claim = any(volume.persistent_volume_claim for volume in old[0].spec.volumes or ())
-    if has_claim or overlap.shared_with_successor(old[0]) or old[0].spec.host_network:
+    if old[0].spec.has_claim or overlap.shared_with_successor(old[0]) or old[0].spec.host_network:
         return False
     if len(old) == 1 and not _surges(application.workload(rest, application.owner_of(rest, old[0]))):
         return False
@@ -100,7 +99,7 @@ def _with_any_name(manifest: Manifest) -> Manifest:
 
 
 def run(context: ExperimentContext, replacement: Replacement, requests: Sequence[Request]) -> Outcome | None:
-    """Return None if the cluster has no room for the canary. Raises what `trial_pod.created` raises."""
+    """Start, watch and remove a canary, or return None if it gets no room. Raises what `trial_pod.created` raises."""
     with trial_pod.created(context, _manifest(replacement)) as name:
         if not name:
             return None

@@ -35,7 +35,7 @@ class Source(NamedTuple):
     edited: float = 0.0  # not by Evenkeel, which restores what it edits
     keys: frozenset[str] = frozenset()
     is_readable: bool = True
-    may_be_lost: bool = False  # it is optional and absent, but the running pods may have variables from it
+    is_absent: bool = False  # although that keeps no pod from starting, because it is optional
     version: int = 0  # these two change with any write, also of a label
     written: float = 0.0
 
@@ -46,21 +46,20 @@ class Source(NamedTuple):
 
 def read(rest: Rest, pod: Pod) -> list[Source]:
     """Raises `RestError`."""
-    uses: dict[tuple[str, str], list[Reference]] = {}
-    variables: set[Reference] = set()
+    uses: dict[str, list[Reference]] = {}
     for _, container in pod.spec.all_containers:
-        variables.update(env_references(container))
         for reference in (*env_references(container), *(use[2] for use in mounted_references(container, pod.spec))):
-            uses.setdefault((reference.kind.__name__, reference.name), []).append(reference)
-    return [
-        _read(rest, pod.namespace, references, sets_variables=not variables.isdisjoint(references))
-        for _, references in sorted(uses.items())
-    ]
+            uses.setdefault(source_name(reference), []).append(reference)
+    return [_read(rest, pod.namespace, references) for _, references in sorted(uses.items())]
 
 
-def _read(rest: Rest, namespace: str, references: Sequence[Reference], *, sets_variables: bool) -> Source:
+def source_name(reference: Reference) -> str:
+    return f"{reference.kind.__name__} {reference.name}"
+
+
+def _read(rest: Rest, namespace: str, references: Sequence[Reference]) -> Source:
     kind, name = references[0].kind, references[0].name
-    source = Source(f"{kind.__name__} {name}")
+    source = Source(source_name(references[0]))
     try:
         stored = rest.find(resource_path(f"{kind.__name__.lower()}s", namespace, name), _Stored)
     except RestError as error:
@@ -69,7 +68,7 @@ def _read(rest: Rest, namespace: str, references: Sequence[Reference], *, sets_v
         return source._replace(is_readable=False)
     required = [reference for reference in references if not reference.optional]
     if stored is None:
-        return source._replace(missing="was deleted") if required else source._replace(may_be_lost=sets_variables)
+        return source._replace(missing="was deleted") if required else source._replace(is_absent=True)
     if kind is PersistentVolumeClaim:  # only the running pod still holds it
         return source._replace(missing="is being deleted" if stored.metadata.get("deletionTimestamp") else "")
     lacking = sorted({reference.key for reference in required if reference.key} - stored.data.keys())

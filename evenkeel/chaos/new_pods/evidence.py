@@ -11,6 +11,7 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Sequence
 from contextlib import suppress
 from contextvars import copy_context
+from functools import partial
 from http import HTTPStatus
 from itertools import batched
 from typing import NamedTuple
@@ -18,13 +19,14 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from evenkeel.base import progress
+from evenkeel.base.profile import Profile
 from evenkeel.base.timing import clock
 from evenkeel.base.timing.waiting import attempts, run_concurrently
 from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.new_pods import canary, configuration, crashes, images, responses, trial_pod
+from evenkeel.chaos.new_pods import canary, configuration, crashes, images, optional_mounts, responses, trial_pod
 from evenkeel.chaos.new_pods.configuration import Source
 from evenkeel.chaos.new_pods.obstacle import RESTART_THEM, Cause, Obstacle
 from evenkeel.chaos.new_pods.replacement import Replacement, admission_obstacle
@@ -183,7 +185,7 @@ def _examine(context: ExperimentContext, replacement: Replacement, attempt: _Att
         trial = _trials[key] = attempt(replacement, sources)
     elif trial is None:
         has_canary = not context.other_faults and canary.is_possible(context.rest, replacement)
-        return None if has_canary else at_admission or _doubt_without_canary(replacement, sources)
+        return None if has_canary else at_admission or _doubt_without_canary(context, replacement, sources)
     if trial and (trial.obstacle or trial.has_had_canary):
         return trial.obstacle
     return at_admission or (_await_new(context, replacement) if attempt else None)
@@ -209,8 +211,12 @@ def _changed(replacement: Replacement, sources: Sequence[Source], remedy: str) -
     return None
 
 
-def _doubt_without_canary(replacement: Replacement, sources: Sequence[Source]) -> Obstacle | None:
-    if lost := " and ".join(source.name for source in sources if source.may_be_lost):
+def _doubt_without_canary(
+    context: ExperimentContext, replacement: Replacement, sources: Sequence[Source]
+) -> Obstacle | None:
+    oldest = min(replacement.old, key=lambda pod: pod.metadata.creation_timestamp or "")
+    has_started_without = partial(optional_mounts.has_started_without, context.rest.client, oldest)
+    if lost := " and ".join(each.name for each in sources if each.is_absent and not has_started_without(each.name)):
         observed = f"the optional {lost} may have been deleted since the running pods started"
         remedy = f"create it, even empty, or remove the reference, and {RESTART_THEM}"
         return replacement.obstacle(Cause.CHANGED_CONFIGURATION, observed, remedy)
@@ -232,20 +238,30 @@ def _try(
         requests = responses.requests(context, profile)
         outcome = canary.run(context, replacement, requests)
     if outcome is None:
-        obstacle = _doubt_without_canary(replacement, sources) or images.obstacle(context, replacement)
+        obstacle = _doubt_without_canary(context, replacement, sources) or images.obstacle(context, replacement)
         return _Trial(sources, obstacle, has_had_canary=False)
     if outcome.cause:
         changes = [*replacement.changes(sources), *outcome.other_images]
         obstacle = replacement.obstacle(outcome.cause, configuration.after(changes, outcome.observed))
     elif outcome.other_images:
         obstacle = images.unreleased(replacement, outcome.other_images)
-    elif not context.applications or profile.journeys or settings.app_url or locustfile.configured(settings, profile):
-        obstacle = _changed(replacement, sources, RESTART_THEM)  # the requests that matter can't be sent to one pod
+    elif not _can_send_to_canary(context, settings, profile):
+        obstacle = _changed(replacement, sources, RESTART_THEM)
+    elif outcome.has_served and _are_representative(requests, profile, is_uncalled=is_uncalled):
+        obstacle = None
     else:
-        # A page that works says nothing about the requests of a caller, or of a test.
-        are_users = any(each.probe.from_profile for each in requests) or (is_uncalled and not profile.probes)
-        obstacle = None if outcome.has_served and are_users else _changed(replacement, sources, _PROBE)
+        obstacle = _changed(replacement, sources, _PROBE)
     return _Trial(sources, obstacle, has_had_canary=True)
+
+
+def _can_send_to_canary(context: ExperimentContext, settings: Settings, profile: Profile) -> bool:
+    has_other_clients = profile.journeys or settings.app_url or locustfile.configured(settings, profile)
+    return bool(context.applications) and not has_other_clients
+
+
+def _are_representative(requests: Iterable[responses.Request], profile: Profile, *, is_uncalled: bool) -> bool:
+    """A default page that works says nothing about the requests of a caller, or of a test."""
+    return any(each.probe.from_profile for each in requests) or (is_uncalled and not profile.probes)
 
 
 def _await_new(context: ExperimentContext, replacement: Replacement) -> Obstacle | None:

@@ -77,8 +77,7 @@ def obstacle(context: ExperimentContext, replacement: Replacement) -> Obstacle |
             observed = f"node {pod.spec.node_name} does not get its image: {failure}"
             is_elsewhere = pod.spec.node_name != old.spec.node_name
             return replacement.obstacle(Cause.UNCHECKED if is_elsewhere else Cause.CRASHES, observed)
-    # A volume may be local.
-    is_tied = is_per_node or any(volume.persistent_volume_claim for volume in old.spec.volumes or ())
+    is_tied = is_per_node or old.spec.has_claim  # its volume may be local
     candidates = [tried[old.spec.node_name]] if is_tied else list(tried.values())
     if all(refusals := [_scheduler_refusal(pod) for pod in candidates]):
         observed = f"the replacement of pod {old.name} may fit on no node: {refusals[0]}"
@@ -141,7 +140,7 @@ def _manifest(context: ExperimentContext, replacement: Replacement, node: str) -
     if replacement.controller.get("kind") == DAEMON_SET:  # its controller adds these
         spec["tolerations"] = msgspec.to_builtins(replacement.old[0].spec.tolerations)
     failed = context.other_faults.nodes if context.other_faults else ()
-    if fields := [*trial_pod.node_term("In", [node] if node else []), *trial_pod.node_term("NotIn", failed)]:
+    if fields := [*trial_pod.match_fields("In", [node] if node else []), *trial_pod.match_fields("NotIn", failed)]:
         terms = mappings(spec["affinity"], f"nodeAffinity.{_REQUIRED}.nodeSelectorTerms") or [{}]
         narrowed = [term | {"matchFields": [*mappings(term, "matchFields"), *fields]} for term in terms]
         spec["affinity"]["nodeAffinity"] = own_pods.node_affinity(narrowed)

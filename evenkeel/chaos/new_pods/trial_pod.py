@@ -5,18 +5,16 @@ from __future__ import annotations
 import secrets
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager
-from typing import Any
 
 from evenkeel.chaos.clients.probes import placements
 from evenkeel.chaos.context.experiment_context import ExperimentContext
+from evenkeel.chaos.new_pods.replacement import Manifest
 from evenkeel.chaos.safety import safety_session
 from evenkeel.chaos.safety.rollback import rollback, rollback_action
 from evenkeel.kube import admission, hosting
 from evenkeel.kube.clusters.cluster import Cluster
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import Rest, RestError, resource_path
-
-Manifest = dict[str, Any]
 
 POLL_S = 0.5
 LIFETIME_S = 600  # it then ends by itself, even if nobody is left to remove it
@@ -53,8 +51,8 @@ def has_no_node(pod: Pod) -> bool:
     return bool(pod.metadata.deletion_timestamp) or hosting.found_no_room(pod) or pod.status.reason == "Evicted"
 
 
-def node_term(operator: str, nodes: Collection[str]) -> list[Manifest]:
-    """Return the `matchFields` of a node selector term. Each may name only one node."""
+def match_fields(operator: str, nodes: Collection[str]) -> list[Manifest]:
+    """Kubernetes lets each name only one node."""
     return [{"key": "metadata.name", "operator": operator, "values": [node]} for node in sorted(nodes)]
 
 
@@ -62,7 +60,7 @@ def prefer_other_nodes(spec: Manifest, pods: Collection[Pod]) -> None:
     """A node that runs one of `pods` has their image, whatever its tag means by now."""
     if nodes := {pod.spec.node_name for pod in pods} - {""}:
         affinity = spec.setdefault("affinity", {}).setdefault("nodeAffinity", {})
-        preference = {"weight": 100, "preference": {"matchFields": node_term("NotIn", nodes)}}
+        preference = {"weight": 100, "preference": {"matchFields": match_fields("NotIn", nodes)}}
         affinity.setdefault("preferredDuringSchedulingIgnoredDuringExecution", []).append(preference)
 
 

@@ -499,6 +499,10 @@ class PodSpec(Model):
         return 30 if self.termination_grace_period_seconds is None else self.termination_grace_period_seconds
 
     @property
+    def has_claim(self) -> bool:
+        return any(volume.persistent_volume_claim for volume in self.volumes or ())
+
+    @property
     def all_containers(self) -> list[tuple[str, Container]]:
         """All init containers and regular containers, each with its field path within the spec."""
         return with_field_paths("initContainers", self.init_containers) + with_field_paths(
@@ -531,6 +535,7 @@ class Terminated(Model):
 
     reason: str = ""
     exit_code: int = 0
+    started_at: str | None = None
     finished_at: str | None = None
 
 

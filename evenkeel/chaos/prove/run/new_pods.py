@@ -29,7 +29,7 @@ def disturbed(application: Application, faults: Iterable[PlannedFault]) -> set[s
 def obstacles(
     context: ExperimentContext, settings: Settings, application: Application, apps: Workloads
 ) -> list[Obstacle]:
-    """Try the workloads. Raises what any change of the cluster raises."""
+    """Try a new pod of each of `apps`. Raises what any change of the cluster raises."""
     context = replace(context, applications=[app for own in apps.values() for app in own])
     called = {call.dependency for call in application.calls}
     uncalled = [str(app) for name, own in apps.items() if name not in called for app in own]
