@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Generator, Mapping
+from collections.abc import Callable, Generator, Mapping
 from enum import Enum
+from functools import partial
 from numbers import Number
 from traceback import format_exception_only
 from warnings import WarningMessage
@@ -31,8 +32,9 @@ class _PrivateParameters:
         self._private: set[str] = set()  # the ids of the tests that have run with such parameters
 
     @pytest.hookimpl(wrapper=True)
-    def pytest_generate_tests(self) -> Generator[None, object, object]:
+    def pytest_generate_tests(self, metafunc: pytest.Metafunc) -> Generator[None, object, object]:
         self._positions.clear()
+        vars(metafunc)["parametrize"] = partial(_parametrize, metafunc.parametrize)
         return (yield)
 
     @pytest.hookimpl(trylast=True)
@@ -87,6 +89,19 @@ class _PrivateParameters:
             message = report.context.msg and (HIDDEN if report.nodeid in self._private else report.context.msg)
             object.__setattr__(report.context, "kwargs", values)  # it is frozen
             object.__setattr__(report.context, "msg", message)
+
+
+def _parametrize(parametrize: Callable[..., None], *arguments: object, **options: object) -> None:
+    """Drop each id that a function such as `str` makes by repeating a text of the parameter."""
+    if callable(make_id := options.get("ids")):
+
+        def private_id(value: object) -> object:
+            made = make_id(value)
+            repeats = str(made) in (str(value), repr(value)) or (isinstance(value, str) and value in str(made))
+            return None if repeats and _may_be_secret(value) else made
+
+        options["ids"] = private_id
+    parametrize(*arguments, **options)
 
 
 def _may_be_secret(value: object) -> bool:

@@ -35,6 +35,11 @@ def test_setup(account): pass
 @pytest.mark.parametrize(("word", "replicas"), [(PASSWORD, 3)])
 def test_skips(word, replicas):
     pytest.skip(word)
+
+@pytest.mark.parametrize("dsn", [PASSWORD, {"word": PASSWORD}], ids=str)
+@pytest.mark.parametrize("user", [{"name": "bob", "word": PASSWORD}], ids=lambda user: user["name"])
+@pytest.mark.parametrize("key", [PASSWORD], ids="key={}".format)
+def test_ids(dsn, user, key): pass
 """
 COMMANDS = {
     "pytest": "pytest --evenkeel --manifests=shop.yaml -vv -rA -l -k test_own --junitxml=out/own.xml "
@@ -60,7 +65,8 @@ def test_parameters_stay_private_and_names_outlast_a_new_password(command: str, 
         run = runs.read_run(tmp_path / "out" / runs.RUN_FILE)
         names = [*run.passed_tests, *(each.id for each in run.controls if each.layer == "tests"), *run.skipped_tests]
         assert [name.partition("::")[2] for name in names] == [
-            *("test_db[url0]", "test_db[url1]", "test_fails[ann]", "test_setup[account0]", "test_skips[word0-3]")
+            *("test_db[url0]", "test_db[url1]", "test_ids[key0-bob-dsn0]", "test_ids[key0-bob-dsn1]"),
+            *("test_fails[ann]", "test_setup[account0]", "test_skips[word0-3]"),
         ], printed.decode()
         assert leaks(dict(contents(tmp_path / "state")), password), "the private file has the tracebacks"
 
