@@ -30,7 +30,7 @@ def environment_outside_job() -> dict[str, str]:
 
 @contextmanager
 def ending_with_callers() -> Iterator[None]:
-    """Send SIGTERM to this process if one of the processes that started it ends during the `with` statement."""
+    """Send SIGTERM to this process if its terminal, or a process that started it, ends during the `with` statement."""
     callers, left = _callers(), threading.Event()
 
     def watch() -> None:
@@ -46,12 +46,21 @@ def ending_with_callers() -> Iterator[None]:
             os.write(2, b"To let a run outlive its shell, start it with nohup or setsid.\n")
         signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGTERM)
 
+    def hang_up(*_: object) -> None:
+        if not interrupt.requests_to_end:
+            signal.raise_signal(signal.SIGTERM)
+
+    is_main = threading.current_thread() is threading.main_thread()
+    if handles_hangup := is_main and signal.getsignal(signal.SIGHUP) is signal.SIG_DFL:
+        signal.signal(signal.SIGHUP, hang_up)
     if callers:
         threading.Thread(target=watch, name="callers", daemon=True).start()
     try:
         yield
     finally:
         left.set()
+        if handles_hangup:
+            signal.signal(signal.SIGHUP, signal.SIG_DFL)
 
 
 def _callers() -> list[Process]:

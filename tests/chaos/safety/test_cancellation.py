@@ -158,9 +158,10 @@ def test_a_run_ends_with_its_shell_unless_it_was_detached(job, script, under_noh
     assert signals_after(job, job.cancel) == signals
 
 
-def test_a_signal_to_the_whole_group_arrives_only_once(job):
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP])
+def test_a_signal_to_the_whole_group_arrives_only_once(job, number):
     job.start(python("-c", IDLE))
-    assert signals_after(job, lambda: os.killpg(job.shell.pid, signal.SIGTERM)) == 1
+    assert signals_after(job, lambda: os.killpg(job.shell.pid, number)) == 1
 
 
 def cancel_during(job: Job, api: FakeApi, request: str) -> threading.Event:
