@@ -76,6 +76,15 @@ def test_a_rotated_secret_fails_its_service_and_the_others_are_tested(staging):
     assert not any(name.startswith("evenkeel") for name in endpoints)
 
 
+@pytest.mark.parametrize(("page", "code"), [("", 5), ("no database", 5), ("<html>no database</html>", 1)])
+def test_another_body_with_status_200_costs_no_pod(staging, page, code):
+    staging.deploy(*reading(password("old"), ERROR_PAGE=page))
+    staging.apply(password("new"))
+    before = state(staging)
+    done = prove(staging, "pod", probes={f"{staging.name}/web": [{"path": "/api"}]})
+    assert (done.code, state(staging)) == (code, before), done.output
+
+
 def test_a_harmless_change_is_settled_by_the_responses_of_the_canary(staging):
     staging.deploy(*reading(pool_size("10")))
     staging.apply(pool_size("20"))
@@ -142,6 +151,17 @@ def test_a_mounted_optional_object_is_a_doubt_only_if_the_pods_have_had_it(stagi
     done = prove(staging, "pod")
     expected = (5, {"web"}, 0) if was_there else (0, set(), 1)
     assert (done.code, refused(done), len(before - staging.pod_uids("web"))) == expected, done.output
+
+
+def test_a_single_writer_that_was_given_more_memory_in_place_stays(staging):
+    web = fragile(kind="StatefulSet")
+    pod_spec(web)["containers"][0]["resources"]["limits"] = {"memory": "128Mi"}
+    staging.deploy(*web)
+    resized = {"spec": {"containers": [{"name": "app", "resources": {"limits": {"memory": "256Mi"}}}]}}
+    staging.kubectl("patch", "pod", "web-1", "--subresource=resize", "--patch", json.dumps(resized))
+    before = state(staging, "statefulset/web")
+    done = prove(staging, "pod")
+    assert (done.code, refused(done), state(staging, "statefulset/web")) == (5, {"web"}, before), done.output
 
 
 def test_the_only_pod_stays_in_a_namespace_that_admits_no_new_one(staging):

@@ -26,7 +26,16 @@ from evenkeel.chaos.clients.traffic import locustfile
 from evenkeel.chaos.context import application
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.context.settings import Settings
-from evenkeel.chaos.new_pods import canary, configuration, crashes, images, optional_mounts, responses, trial_pod
+from evenkeel.chaos.new_pods import (
+    canary,
+    configuration,
+    crashes,
+    images,
+    manual_steps,
+    optional_mounts,
+    responses,
+    trial_pod,
+)
 from evenkeel.chaos.new_pods.configuration import Source
 from evenkeel.chaos.new_pods.obstacle import RESTART_THEM, Cause, Obstacle
 from evenkeel.chaos.new_pods.replacement import Replacement, admission_obstacle
@@ -50,7 +59,7 @@ PERMISSIONS = tuple(
 )
 """What the rule needs in the namespace of each pod that is given up."""
 MAX_AT_ONCE = 10
-_PROBE = f"let a canary answer a request under `probes` in the policy, with room for a probe pod, or {RESTART_THEM}"
+_PROBE = f"give the service a probe with `expect_text` in the policy, and room for a probe pod, or {RESTART_THEM}"
 STARTED = clock.unix_time()  # an older pod shows nothing about the pods that would start now
 _MAY_BE_CROWDING = (Cause.CRASHES, Cause.NOT_READY, Cause.FAILS_REQUESTS, Cause.UNCHECKED)
 
@@ -175,6 +184,10 @@ def _examine(context: ExperimentContext, replacement: Replacement, attempt: _Att
     at_admission = _missing(replacement, sources) or admission_obstacle(context.rest, replacement)
     if at_admission and at_admission.cause is not Cause.CHANGED_CONFIGURATION:  # a canary may settle that
         return at_admission
+    if doubt := manual_steps.label_obstacle(context.rest, replacement):
+        return doubt
+    if not any(map(_is_of_this_run, replacement.old)) and (doubt := manual_steps.gate_obstacle(replacement)):
+        return doubt
     key = _key(context, replacement.old)
     trial = _trials.get(key)
     if trial and [each.content for each in trial.sources] != [each.content for each in sources]:

@@ -74,7 +74,7 @@ class Replacement(msgspec.Struct, frozen=True):
 def admission_obstacle(rest: Rest, replacement: Replacement) -> Obstacle | None:
     """Create the pod in a server-side dry run, with its owner, as admission rules see it. Raises `RestError`.
 
-    The obstacle is only a doubt if admission would change the pod in a way that it has not changed the running one.
+    The obstacle is only a doubt if the admitted pod differs from the running ones.
     """
     old = replacement.old[0]
     # Only whoever may update the owner's finalizers may block its deletion.
@@ -94,24 +94,30 @@ def admission_obstacle(rest: Rest, replacement: Replacement) -> Obstacle | None:
             return replacement.obstacle(Cause.UNCHECKED, f"a copy of pod {old.name} is not admitted: {error}", remedy)
         return replacement.obstacle(Cause.REJECTED, f"no new pod is admitted: {error}")
     if added := list(_additions(replacement, msgspec.convert(admitted, Pod))):
-        observed = f"admission would give a new pod {' and '.join(added)}, which the running pods don't have"
+        observed = f"a new pod would have {' and '.join(added)}, which the running pods don't have"
         return replacement.obstacle(Cause.CHANGED_CONFIGURATION, observed, RESTART_THEM)
     return None
 
 
 def _additions(replacement: Replacement, admitted: Pod) -> Iterator[str]:
-    """Describe the containers and the lower memory limits that a LimitRange or a webhook adds."""
+    """Describe the containers that a webhook adds, and the memory limits that are lower than those of a running pod.
 
-    def memory_limits(pod: Pod) -> dict[str, float]:
-        limits = {each.name: (each.resources.limits or {}).get("memory") for _, each in pod.spec.all_containers}
-        return {name: float(quantity(limit)) if limit else math.inf for name, limit in limits.items()}
+    A LimitRange or a webhook may lower a limit, and the running pod may have been resized.
+    """
+    declared, running = _memory_limits(replacement.pod), [_memory_limits(pod) for pod in replacement.old]
+    for name, limit in _memory_limits(admitted).items():
+        if name not in running[0] and name not in declared:
+            yield name
+        elif any(limit < limits.get(name, 0) for limits in running):
+            yield f"a lower memory limit for {name}"
 
-    declared, running = memory_limits(replacement.pod), memory_limits(replacement.old[0])
-    for name, limit in memory_limits(admitted).items():
-        if name not in running and name not in declared:
-            yield f"the container {name}"
-        elif limit < min(running.get(name, 0), declared.get(name, math.inf)):
-            yield f"a lower memory limit in container {name}"
+
+def _memory_limits(pod: Pod) -> dict[str, float]:
+    resources = {f"the container {each.name}": each.resources for _, each in pod.spec.all_containers}
+    limits = {
+        name: (each.limits or {}).get("memory") for name, each in (resources | {"the pod": pod.spec.resources}).items()
+    }
+    return {name: float(quantity(limit)) if limit else math.inf for name, limit in limits.items()}
 
 
 def _overdrawn_quota(rest: Rest, replacement: Replacement, message: str) -> Obstacle | None:

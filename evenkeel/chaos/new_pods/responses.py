@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager, suppress
-from statistics import median_low
+from statistics import median_low, mode
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
@@ -18,7 +18,7 @@ from evenkeel.chaos.clients.probes.service_requests import allowed_routes
 from evenkeel.chaos.context.experiment_context import ExperimentContext
 from evenkeel.chaos.history.calls import Call
 from evenkeel.chaos.history.probe import Probe
-from evenkeel.chaos.history.sample import Sample
+from evenkeel.chaos.history.sample import Content, Sample
 from evenkeel.kube.objects.pod import Pod
 from evenkeel.kube.rest import RestError
 
@@ -26,6 +26,7 @@ INTERVAL_S = 0.5
 RECENT_CALLS = 8
 LAST_CALLS_S = RECENT_CALLS * INTERVAL_S + probes.HANG_S
 _OLD, _NEW = "old", "new"
+_FORMS = {Content.JSON: " with JSON", Content.MARKUP: " with markup", Content.OPAQUE: " with binary data"}
 
 
 class Request(NamedTuple):
@@ -114,7 +115,10 @@ def compare(client: Probes) -> Comparison:
             results.append(Comparison())
         else:
             latest = Sent(new.probe, new.history.calls[-RECENT_CALLS:])
-            results.append(_compare(Sent(old.probe, old.history.calls), latest, in_mesh=in_mesh))
+            result = _compare(Sent(old.probe, old.history.calls), latest, in_mesh=in_mesh)
+            # Without an expected text, only the same body tells work from an error page or an empty list.
+            is_same = new.probe.expect or {*_bodies(client, new.probe)[-RECENT_CALLS:]} <= {*_bodies(client, old.probe)}
+            results.append(result if is_same else result._replace(has_served=False))
     main = [result for result, probe in zip(results, client.inside[::2], strict=True) if probe.is_real]
     return Comparison(
         is_pending=any(result.is_pending for result in results),
@@ -130,19 +134,33 @@ def _compare(old: Sent, new: Sent, *, in_mesh: bool) -> Comparison:
         return Comparison(is_pending=True)
     if in_mesh and not new.has_response:  # a proxy has no route to a pod that is no endpoint
         return Comparison()
-    usual = median_low(map(_badness, old.calls))
-    ranks = [_badness(call) for call in new.calls]
-    failure = f"{new.probe.request} gets {served.usual_response(new.calls)} from a new pod, and"
+    forms = set(Content) if old.probe.expect else {_form(call) for call in old.calls if call.ok} or set(Content)
+    usual = median_low(_badness(call, forms) for call in old.calls)
+    ranks = [_badness(call, forms) for call in new.calls]
+    failure = f"{new.probe.request} gets {_describe(new.calls)} from a new pod, and"
     return Comparison(
         is_pending=max(ranks) > usual,
-        failure=f"{failure} {served.usual_response(old.calls)} from an old one" if median_low(ranks) > usual else "",
+        failure=f"{failure} {_describe(old.calls)} from an old one" if median_low(ranks) > usual else "",
         has_served=new.is_served and not any(ranks),
     )
 
 
-def _badness(call: Call) -> int:
-    """Return 0 for work, and more for a redirect, a rejection, and any other failure."""
+def _bodies(client: Probes, probe: Probe) -> list[str]:
+    return [checksum for pod in client.pods for checksum in pod.checksums(probe.name)]
+
+
+def _form(call: Call) -> Content:
+    return call.content if isinstance(call, Sample) else Content.TEXT
+
+
+def _describe(calls: Sequence[Call]) -> str:
+    forms = [_form(call) for call in calls if call.ok]
+    return served.usual_response(calls) + (_FORMS.get(mode(forms), "") if 2 * len(forms) > len(calls) else "")
+
+
+def _badness(call: Call, forms: Collection[Content]) -> int:
+    """Return 0 for work, and more for a redirect or a body of another form, a rejection, and any other failure."""
     status_class = call.status // 100 if isinstance(call, Sample) else 0
     if call.ok:
-        return int(status_class > 2)
+        return int(status_class > 2 or (_form(call) not in forms and Content.CACHED not in (_form(call), *forms)))
     return 2 if status_class in (3, 4) else 3

@@ -195,6 +195,31 @@ def test_the_removal_of_a_key_is_a_change(server, deploy, running):
     assert db.causes() == [Cause.CHANGED_CONFIGURATION]
 
 
+@pytest.mark.parametrize("kind", ["Deployment", "StatefulSet"])
+@pytest.mark.parametrize(
+    ("manager", "selected", "expected"),
+    [("kubectl-label", "live", [Cause.UNCHECKED]), ("kubectl-label", "other", []), ("Patroni", "live", [])],
+)
+def test_a_label_that_was_set_by_hand_is_a_doubt_if_a_service_selects_it(
+    server, deploy, running, kind, manager, selected, expected
+):
+    web = running(deploy(kind))
+    server.kubectl("label", "pod", web.context.app_pods()[-1].name, "live=yes", f"--field-manager={manager}")
+    spec = {"selector": {"app": web.app.name, selected: "yes"}, "ports": [{"port": 80}]}
+    server.apply(json.dumps({"apiVersion": "v1", "kind": "Service", "metadata": {"name": web.app.name}, "spec": spec}))
+    assert web.causes() == expected
+
+
+@pytest.mark.parametrize(
+    "gates",
+    [{"readinessGates": [{"conditionType": "example.com/a"}]}, {"schedulingGates": [{"name": "example.com/a"}]}],
+)
+def test_a_gate_in_the_template_is_a_doubt(server, deploy, running, gates):
+    db = running(deploy("StatefulSet", updateStrategy={"type": "OnDelete"}))
+    server.kubectl("patch", "statefulset", db.app.name, "--patch", json.dumps({"spec": {"template": {"spec": gates}}}))
+    assert db.causes() == [Cause.UNCHECKED]
+
+
 def known_causes(settings):
     cluster = settings.open_cluster()
     context = ExperimentContext(cluster, cluster.rest(), settings.applications)

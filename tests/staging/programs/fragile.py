@@ -1,7 +1,7 @@
 """A web server whose variables give it one defect each.
 
 POOL_SIZE   a setting on which it crashes unless it is a number, $LAZY seconds after its start
-DB_PASSWORD a password without which it is Ready, but gives its users 500
+DB_PASSWORD a password without which it is Ready, but gives its users 500, or else 200 with $ERROR_PAGE
 WARMUP      the seconds after its start in which it is Ready, but gives its users 503
 LOGIN       the kind of login page that strangers get with status 200
 RATE        the requests a second that each client may send after a burst of 60
@@ -67,7 +67,7 @@ class Handler(BaseHTTPRequestHandler):
         elif "LOGIN" in os.environ and "Cookie" not in self.headers:
             self.answer(200, PAGES[os.environ["LOGIN"]], "text/html")
         elif os.environ.get("DB_PASSWORD", "old") != "old":
-            self.answer(500)
+            self.answer(200 if "ERROR_PAGE" in os.environ else 500, os.environ.get("ERROR_PAGE", "").encode())
         elif time.monotonic() - STARTED < float(os.environ.get("WARMUP", "0")):
             self.answer(503)
         else:

@@ -304,6 +304,12 @@ class ProbePod:
         ]
         return ProbeRecording(probes=self.probes, samples=by_probe(converted, self.probes))
 
+    def checksums(self, name: str) -> list[str]:
+        """Return those of the bodies that the probe `name` has got in its successful responses, the oldest first."""
+        with self._lock:
+            pairs = [pair for line in self._lines.values() for pair in zip(line.samples, line.checksums, strict=True)]
+        return [checksum for sample, checksum in pairs if sample.name == name and sample.ok]
+
     def forget(self, before: float) -> None:
         """Free the lines that were written before that local time, except the newest."""
         with self._lock:

@@ -134,6 +134,7 @@ class LogLine(msgspec.Struct, frozen=True):
     number: int
     written_at: float
     samples: list[Sample]
+    checksums: list[str]  # of the body of each sample, which no file keeps
 
 
 def parse_log(text: str, key: str, requests: Sequence[Probe]) -> list[LogLine]:
@@ -154,8 +155,9 @@ def parse_log(text: str, key: str, requests: Sequence[Probe]) -> list[LogLine]:
         elif first_field.isdigit():
             written, *probes = rest.split(" ")
             try:
-                samples = [_parse_sample(probe, requests) for probe in probes]
-                lines.append(LogLine(int(first_field), int(written) / 1e6, samples))
+                fields = [probe.partition(":") for probe in probes]
+                samples = [_parse_sample(sample, requests) for sample, _, _ in fields]
+                lines.append(LogLine(int(first_field), int(written) / 1e6, samples, [each for _, _, each in fields]))
             except ValueError, IndexError:
                 continue
         elif not lines and line:

@@ -29,9 +29,10 @@
  * which stays on the node if the API server or this process fails. The first line is "evenkeel-inside/1 KEY". A line
  * follows every 100 ms, even if no probe has finished:
  *
- *     LINE_NUMBER NOW [TARGET,SEQ,OUTCOME,STATUS,DUE,SENT,FINISHED,CONTENT[,1]]...
+ *     LINE_NUMBER NOW [TARGET,SEQ,OUTCOME,STATUS,DUE,SENT,FINISHED,CONTENT[,1]:CHECKSUM]...
  *
- * The last field says that the peer has dropped an idle connection since the previous probe; see `check_pool`.
+ * The field 1 says that the peer has dropped an idle connection since the previous probe; see `check_pool`.
+ * CHECKSUM has 16 bits, which tell two HTTP bodies apart without giving them away. It is 0 for other protocols.
  * Times are microseconds since the start by CLOCK_BOOTTIME, which can't be set and keeps running during a suspend.
  * Outcomes and contents are those of history/sample.py. Probes are sent when they are due, without waiting for earlier ones.
  * A probe that is more than one interval late is not sent, and is logged as SKIPPED. After status 429 a target pauses as
@@ -131,7 +132,7 @@ struct probe {
 	char *request; /* with the Cookie header, until it is sent; nullptr: the target's request is sent as it is */
 	size_t request_size;
 	struct offer *offer;
-	uint32_t seq;
+	uint32_t seq, checksum;
 	int64_t due, sent, retry_after_s;
 	int64_t remaining; /* bytes of the body, chunk or frame still to be read; -1: until the connection closes */
 	size_t written, received, length, tail_size;
@@ -182,9 +183,9 @@ static void log_probe(const struct probe *probe, int outcome)
 	if (sizeof log_line - log_line_size < 128)
 		flush_log();
 	log_line_size += (size_t)snprintf(log_line + log_line_size, sizeof log_line - log_line_size,
-	    " %d,%u,%d,%d,%lld,%lld,%lld,%d%s", probe->target, probe->seq, outcome, probe->status,
+	    " %d,%u,%d,%d,%lld,%lld,%lld,%d%s:%u", probe->target, probe->seq, outcome, probe->status,
 	    (long long)probe->due, (long long)probe->sent, (long long)now(), probe->content,
-	    probe->follows_drop ? ",1" : "");
+	    probe->follows_drop ? ",1" : "", probe->checksum >> 16);
 }
 
 static size_t cookie_size(const struct jar *jar, const char *cookie)
@@ -836,6 +837,8 @@ static int parse_http(struct probe *probe, const char *data, size_t size)
 			}
 			search_expected(probe, data + offset, consumed);
 			classify_content(probe, data + offset, consumed);
+			for (size_t i = 0; i < consumed; i++)
+				probe->checksum = (probe->checksum + (unsigned char)data[offset + i] + 1) * 2654435761u;
 			for (size_t i = 0; i < consumed && probe->json.state < HAS_ERROR; i++)
 				scan_json(&probe->json, data[offset + i]);
 			if (!probe->remaining && probe->part == BODY)
