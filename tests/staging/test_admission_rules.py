@@ -29,7 +29,9 @@ def test_the_run_goes_on_without_the_faults_whose_privileged_pod_is_rejected(sta
 
     done = staging.prove(*options, "--allow-disruption", policy=policy)
     assert done.code == 5, done.output
-    assert {left.omission for left in done.plan.untested if "no-host-namespaces" in left.reason} >= {Omission.REFUSED}
+    assert {left.omission for left in done.plan.untested if "no-host-namespaces" in left.reason} == {
+        Omission.NOT_MEASURED
+    }
     assert done.plan.tested, done.output
     assert all(experiment.injected for experiment in done.run.experiments)
 

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import copy
 import math
+import re
 from collections.abc import Sequence
 from contextlib import ExitStack
 from typing import NamedTuple
@@ -89,6 +90,8 @@ def _manifest(replacement: Replacement) -> Manifest:
     for container in (*mappings(manifest, "spec.initContainers"), *manifest["spec"]["containers"]):
         for port in mappings(container, "ports"):
             port.pop("hostPort", None)
+    # A response may show the host name, so it begins like those of the other pods.
+    manifest["spec"].setdefault("hostname", re.sub(r"\..*|-\w*$", "", replacement.old[0].name)[:57] + "-trial")
     manifest["spec"].setdefault("readinessGates", []).append({"conditionType": GATE})
     trial_pod.prefer_other_nodes(manifest["spec"], replacement.old)
     return manifest
