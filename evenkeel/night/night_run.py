@@ -96,7 +96,7 @@ class NightRun:
 
     def pytest_generate_tests(self, metafunc: pytest.Metafunc) -> None:
         if FIXTURE in metafunc.fixturenames:
-            metafunc.parametrize(FIXTURE, self._faults.cases, indirect=True, ids=str)
+            metafunc.parametrize(FIXTURE, self._faults.cases, indirect=True, ids=list(map(str, self._faults.cases)))
 
     @pytest.hookimpl(wrapper=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> Generator[None]:
